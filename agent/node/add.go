@@ -36,7 +36,7 @@ func (a *agentAdd) TakeTurn(ctx context.Context) (leave func(), err error) {
 		return nil, a.tryAgain(err)
 	}
 	if leave, err = a.backend.turns.take(ctx, a.request.Attachment); err != nil {
-		return nil, fmt.Errorf("%w%s", err, problem.FormatDetails(a.request.Attachment.String()))
+		return nil, fmt.Errorf("%w%s", err, problem.FormatDetails(a.request.Attachment))
 	}
 	return leave, nil
 }
@@ -50,7 +50,7 @@ func (a *agentAdd) LockAttempt(ctx context.Context) (func(), error) {
 	// The ADD of a forgotten sandbox may still be running. The next sandbox must see its entry, or be seen by it.
 	leavePod, err := a.backend.podTurns.take(ctx, agentapi.Attachment{ContainerID: cmp.Or(r.Pod.UID, r.ContainerID), IfName: r.IfName})
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", err, problem.FormatDetails(r.Attachment.String()))
+		return nil, fmt.Errorf("%w%s", err, problem.FormatDetails(r.Attachment))
 	}
 	unlock, err := a.backend.lockHost(ctx)
 	if err != nil {
@@ -106,5 +106,5 @@ func (a *agentAdd) hadDelMeanwhile() bool {
 }
 
 func (a *agentAdd) tryAgain(why error) error {
-	return &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v%s", why, problem.FormatDetails(a.request.Attachment.String()))}
+	return &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v%s", why, problem.FormatDetails(a.request.Attachment))}
 }

@@ -22,7 +22,7 @@ func (l agentLocks) BeginAdd(ctx context.Context, r agentapi.AddRequest) (_ serv
 	add := &agentAdd{backend: l.backend, request: r, began: time.Now()}
 	l.backend.metrics.FoundOtherMachines(len(r.Probe.NewOtherMachines()))
 	if add.space, err = l.backend.openSpace(ctx, r.AddressSpace); err != nil {
-		return nil, add.Finish(ctx, serve.Coded(fmt.Errorf("%w%s", err, problem.FormatDetails(r.Attachment.String()))))
+		return nil, add.Finish(ctx, serve.Coded(fmt.Errorf("%w%s", err, problem.FormatDetails(r.Attachment))))
 	}
 	return add, nil
 }

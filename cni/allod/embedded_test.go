@@ -154,7 +154,7 @@ func TestDelBeforeItsAdd(t *testing.T) {
 		<-time.After(time.Millisecond)
 	}
 	reader.Close()
-	if _, err := h.Client.Detach(t.Context(), ipam.DetachRequest{Attachment: block.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}}); err != nil {
+	if _, err := h.Detach(t.Context(), ipam.DetachRequest{Attachment: block.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}}); err != nil {
 		t.Error(err)
 	}
 	release()

@@ -61,7 +61,7 @@ func (s *Server) attempt(ctx context.Context, add *addState) (none agentapi.AddR
 	// A queued DEL of the attachment would otherwise release the new addresses.
 	if err := s.Queue.Complete(journal.WithCause(ctx, journal.ByQueuedDEL), r.Attachment, s.Release); err != nil {
 		add.hasDrained = true // The other queued DELs would fail too.
-		return none, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("an earlier DEL must complete first: %v%s", err, problem.FormatDetails(r.Attachment.String()))}
+		return none, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("an earlier DEL must complete first: %v%s", err, problem.FormatDetails(r.Attachment))}
 	}
 	unlock, err := add.locks.LockAttempt(ctx)
 	if err != nil {

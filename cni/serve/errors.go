@@ -35,7 +35,7 @@ func (n *Space) WordError(r AddInput, err error) error {
 	} else if r.By != "" {
 		sentence += " (requested by " + r.By + ")"
 	}
-	text := sentence + tag + problem.FormatDetails(r.Sent.Attachment.String(), details...)
+	text := sentence + tag + problem.FormatDetails(r.Sent.Attachment, details...)
 	return problem.WithCause(Coded(rewordedError{text, err}), cause)
 }
 

@@ -4,6 +4,7 @@ package problem
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 )
 
@@ -16,8 +17,8 @@ import (
 const detailsStart = " (ADD "
 
 // FormatDetails returns the text that ends the error of an ADD.
-func FormatDetails(attachment string, details ...string) string {
-	return detailsStart + disarm(strings.Join(append([]string{attachment}, details...), "; ")) + ")"
+func FormatDetails(attachment fmt.Stringer, details ...string) string {
+	return detailsStart + disarm(strings.Join(append([]string{attachment.String()}, details...), "; ")) + ")"
 }
 
 // CutDetails returns text without the result of FormatDetails.

@@ -15,7 +15,7 @@ func FuzzNamesDoNotChangeTheCauseOrTheSentence(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, name string) {
 		tag := Cause{Code: NoEligiblePool, Subjects: []string{name}}.Tag()
-		cause, rest := CutTag("no pool" + tag + FormatDetails(name, name) + "; and more")
+		cause, rest := CutTag("no pool" + tag + FormatDetails(Subject{Name: name}, name) + "; and more")
 		if got := CutDetails(rest); cause.Code != NoEligiblePool || got != "no pool; and more" {
 			t.Errorf("got %v and %q", cause, got)
 		}
@@ -23,7 +23,7 @@ func FuzzNamesDoNotChangeTheCauseOrTheSentence(f *testing.F) {
 }
 
 func TestEventThatEndsInItsDetailsKeepsCauseAndSentence(t *testing.T) {
-	text := "full" + Cause{Code: PoolFull}.Tag() + FormatDetails("eth0 of container 3a59")
+	text := "full" + Cause{Code: PoolFull}.Tag() + FormatDetails(Subject{Name: "eth0 of container 3a59"})
 	cause, rest := CutTag(text[:len(text)-3])
 	if got := CutDetails(rest); cause.Code != PoolFull || got != "full" {
 		t.Errorf("got %v and %q", cause, got)
