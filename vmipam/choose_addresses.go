@@ -44,8 +44,7 @@ type arrival struct {
 }
 
 func newArrival(r ipam.Request, l Launcher, config datastore.Config) arrival {
-	persistence := choice.Persistence{IsDisabled: !config.KubeVirtVMAddressPersistence, HasClaim: r.Owner.Keeper != ""}
-	return arrival{Request: r, launcher: l, strictAffinity: config.StrictAffinity, persistence: persistence}
+	return arrival{Request: r, launcher: l, strictAffinity: config.StrictAffinity, persistence: describePersistence(config, r.Owner)}
 }
 
 // DescribeNextStart returns what the ADD of a VM's next launcher will know, if that asks for r, and comes to a node where

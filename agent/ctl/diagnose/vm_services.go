@@ -110,13 +110,12 @@ func (f HealthFacts) isKeptInMigration(l launcher, ip netip.Addr) bool {
 			if !isOfLauncher || block.IsRebuilt(at.Slot) { // A record from the pod's status may have the IP of another plugin.
 				continue
 			}
-			isFixed := at.Slot.Active.Keeper.IsClaim() || slices.Contains(l.staticIPs, ip) || len(pool.ListEntriesOfAddr(space.Reservations, ip)) > 0
 			located := ipam.Located{Pool: at.Pool, Home: at.Block.Affinity}
 			located.Slot = at.Slot
 			canBeTarget := func(n nodeFacts) bool {
 				return n.name != l.node && vmipam.Pinned(located, pool.Node{Name: n.name, Labels: n.labels}, settings.StrictAffinity) == ""
 			}
-			return (settings.KubeVirtVMAddressPersistence || isFixed) && slices.ContainsFunc(f.nodes.value, canBeTarget)
+			return vmipam.IsPersistent(ip, at.Slot.Active, l.staticIPs, settings, space.Reservations) && slices.ContainsFunc(f.nodes.value, canBeTarget)
 		}
 	}
 	return false

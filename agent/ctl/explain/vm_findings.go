@@ -53,7 +53,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 			if o.VMIUID == "" || o.VMIUID == v.vmi.UID {
 				hasLauncher = true
 			}
-			if at.Slot.OfVM() {
+			if at.Slot.OfVM() && v.isPersistent(at) {
 				v.explainBlockingPod(e, o)
 			}
 		}
@@ -80,10 +80,14 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 	}
 }
 
+// isPersistent reports whether the VM's next launcher gets this address again, if it asks for no static IP.
+func (v vmCase) isPersistent(at snapshot.Place) bool {
+	return vmipam.IsPersistent(at.Addr, at.Slot.Active, nil, v.s.Settings(), v.s.In(at.AddressSpace).Reservations)
+}
+
 // explainBlockingPod adds a finding if the next launcher of the VM has to wait for the pod o (INV-1).
 func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 	switch {
-	case !v.s.Settings().KubeVirtVMAddressPersistence && !o.Keeper.IsClaim(): // the next launcher gets new addresses
 	case v.Lookup.Node(o.Node) == owner.Silent:
 		e.Findings.add(fmt.Sprintf("node %s is not Ready, and pod %s may still use the IPs there, so a restart or a migration has to wait", o.Node, o.Pod),
 			"If the machine is off, add the taint "+corev1.TaintNodeOutOfService+" to the node, or delete the node.")
@@ -100,13 +104,10 @@ func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 // finding for each obstacle. own[i] is the place of e.Addresses[i].
 func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	config := v.s.Settings()
-	// An IPAMClaim keeps an address whatever the setting is, and also without a VirtualMachine.
+	// An IPAMClaim keeps an address also without a VirtualMachine.
 	allHaveClaims := v.explainIPAMClaims(e, own)
-	lacksHost := func(at snapshot.Place) bool {
-		return len(pool.ListEntriesOfAddr(v.s.In(at.AddressSpace).Reservations, at.Addr)) == 0
-	}
-	allHaveHosts := len(own) > 0 && !slices.ContainsFunc(own, lacksHost)
-	if !config.KubeVirtVMAddressPersistence && !allHaveClaims && !allHaveHosts {
+	isLost := func(at snapshot.Place) bool { return !v.isPersistent(at) }
+	if slices.ContainsFunc(own, isLost) || (len(own) == 0 && !config.KubeVirtVMAddressPersistence) {
 		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
 		e.Findings.addAll(Finding{
 			What:    "the setting kubeVirtVMAddressPersistence is Disabled, so each new launcher pod gets new IPs, unless it asks for static ones",

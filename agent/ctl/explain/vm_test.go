@@ -112,6 +112,10 @@ func TestTargetWhoseADDFails(t *testing.T) {
 func TestExplainVM(t *testing.T) {
 	const stopped, running = snapshottest.LineStopped, snapshottest.LineRunning
 	const ofClaim, claimKeeps = " keeper=IPAMClaim.k8s.cni.cncf.io/db.net", "IPAMClaim shop/db.net keeps 10.64.0.65"
+	reserveAndDisable := func(v *vmStage) {
+		v.config.KubeVirtVMAddressPersistence = false
+		v.s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{v.s.Blocks[0].Addr(1)}}}}}
+	}
 	for _, tc := range []struct {
 		name, line, pods string
 		plant            func(*vmStage)
@@ -131,10 +135,12 @@ func TestExplainVM(t *testing.T) {
 		{"re-created", stopped, "", func(v *vmStage) { v.VMUID = "v2" }, "stopped/yes/yes", ""},
 		{"bare", running, "src", func(v *vmStage) { v.VMUID = "" }, "running/no/yes", "has no VirtualMachine"},
 		{"disabled", running, "src", func(v *vmStage) { v.config.KubeVirtVMAddressPersistence = false }, "running/no/no", "persistence Enabled"},
-		{"a host, disabled", running, "src", func(v *vmStage) {
-			v.config.KubeVirtVMAddressPersistence = false
-			v.s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{v.s.Blocks[0].Addr(1)}}}}}
-		}, "running/yes/yes", ""},
+		{"disabled, never started", snapshottest.LineWeb0, "", func(v *vmStage) { v.config.KubeVirtVMAddressPersistence = false }, "stopped/no/no", "persistence Enabled"},
+		{"a host, disabled", running, "src", reserveAndDisable, "running/yes/yes", ""},
+		{"a host, disabled, old launcher", running, "src", func(v *vmStage) {
+			reserveAndDisable(v)
+			v.VMI.UID = "i2"
+		}, "running/yes/yes", "src of an earlier run is still running"},
 		{"an IPAMClaim", running + ofClaim, "src", func(v *vmStage) { v.claim = owner.Present }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = owner.Present, "" }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, disabled", running + ofClaim, "src", func(v *vmStage) {
