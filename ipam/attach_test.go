@@ -273,6 +273,19 @@ func TestStaticAddressIsTakenOverAfterARenameOfTheNetwork(t *testing.T) {
 	}
 }
 
+// The DEL of the old sandbox comes while the new one takes its address over. An automatic address must not take its place.
+func TestStaticAddressThatIsReleasedDuringItsTakeOverIsAllocatedAgain(t *testing.T) {
+	w, static := smallWorld(t), []netip.Addr{netip.MustParseAddr("10.0.0.2")}
+	old, next := request(pod("node-a", "u1", "c1"), 0, 0), request(pod("node-a", "u1", "c2"), 0, 0)
+	old.Addrs, next.Addrs = static, static
+	w.mustGet(w.c, old)
+	c := w.interrupted(memstore.Update, "blocks", func() { w.mustDetach(old.Owner) })
+	if got, err := w.attach(c, next); err != nil || !slices.Equal(got, static) {
+		t.Errorf("got %v, %v; want %v", got, err, static)
+	}
+	w.verify()
+}
+
 func TestDetachUnderAnotherNetworkName(t *testing.T) {
 	w := newWorld(t)
 	w.pool("v4", "10.0.0.0/28", size(30))
