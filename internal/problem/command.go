@@ -3,12 +3,13 @@
 package problem
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/allod/allod/internal/plaintext"
 )
 
-// Program is Allod's program as the user has typed it: "kubectl allod" or "allod-agent".
+// Program is Allod's program as the user has typed it: "kubectl allod" or "allod-agent". The zero value advises like Agent.
 type Program string
 
 // The two programs.
@@ -68,7 +69,7 @@ func (c Command) For(p Program) string {
 	case c.line == "":
 		return ""
 	case c.isOwn:
-		return string(p) + " " + c.line
+		return string(cmp.Or(p, Agent)) + " " + c.line
 	}
 	return "kubectl " + c.line
 }

@@ -18,3 +18,9 @@ func TestCommandLines(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandOfNoProgramCanBeRun(t *testing.T) {
+	if got := OwnCommand("status").For(""); got != "allod-agent status" {
+		t.Errorf("got %q", got)
+	}
+}
