@@ -270,3 +270,12 @@ func TestStoppedVMThatItsReservationKeepsFromStarting(t *testing.T) {
 		}
 	}
 }
+
+func TestStaticIPsOfAVMSurviveWithoutPersistence(t *testing.T) {
+	for annotations, want := range map[string]string{"ipam.allod.io/ipAddrs: 10.64.99.2": "yes", "": "no"} {
+		s := newLANStage(t)
+		s.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPAMConfiguration, metadata: {name: default}, spec: {kubeVirtVMAddressPersistence: Disabled}`)
+		s.putOwner("vm", annotations, false)
+		expectWords(t, s, "vm/app", "survive a restart: "+want, "survive a migration: "+want)
+	}
+}

@@ -69,7 +69,8 @@ type vmCase struct {
 	owners.Judgement
 	unknown string // why the other fields could not all be read
 
-	vmUID    string          // "" if no VirtualMachine has the name
+	vmUID    string // "" if no VirtualMachine has the name
+	spec     vmSpec
 	vmi      vmipam.Instance // zero if no instance has the name
 	launcher *corev1.Pod     // the pod that has the VM's addresses, or nil
 	faults   []audit.Finding // of check, about the VM's addresses
@@ -104,6 +105,7 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 			return nil, err
 		}
 	}
+	v.spec = readVMSpec(ctx, c, v)
 	e := v.buildExplanation()
 	if v.launcher != nil {
 		e.Findings.addAll(fromDiagnosis(diagnose.ReadServicesOfVM(ctx, c, v.s, v.launcher, v.nodes), problem.Command{}, nil)...)

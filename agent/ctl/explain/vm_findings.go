@@ -80,9 +80,9 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 	}
 }
 
-// isPersistent reports whether the VM's next launcher gets this address again, if it asks for no static IP.
+// isPersistent reports whether the VM's next launcher gets this address again.
 func (v vmCase) isPersistent(at snapshot.Place) bool {
-	return vmipam.IsPersistent(at.Addr, at.Slot.Active, nil, v.s.Settings(), v.s.In(at.AddressSpace).Reservations)
+	return vmipam.IsPersistent(at.Addr, at.Slot.Active, v.listStaticIPs(), v.s.Settings(), v.s.In(at.AddressSpace).Reservations)
 }
 
 // explainBlockingPod adds a finding if the next launcher of the VM has to wait for the pod o (INV-1).
@@ -142,7 +142,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 		if e.Addresses[i].Verdict != gc.Kept.String() {
 			continue // the guest does not use the address
 		}
-		if at.Slot.Type != block.VM {
+		if at.Slot.Type != block.VM && !slices.Contains(v.listStaticIPs(), at.Addr) {
 			e.SurvivesRestart = survivesNot
 			e.Findings.addAll(Finding{
 				What:   fmt.Sprintf("IP %s still belongs to pod %s, because the agent on node %s has not transferred it to the VM yet", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"net/netip"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/ownerlookup"
@@ -26,9 +28,9 @@ import (
 // explainVMRequests adds what the requests of a VM come to, and a finding for each one that has no effect.
 func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, v vmCase, e *VMExplanation) error {
 	all := &e.Findings
-	own, template, err := readVMSpec(ctx, c, v)
-	if err != nil {
-		all.add("the annotations of the VM were not checked: "+output.OneLine(err), "")
+	own, template := v.spec.annotations, v.spec.template
+	if v.spec.err != nil {
+		all.add("the annotations of the VM were not checked: "+output.OneLine(v.spec.err), "")
 	}
 	macs := template.spec.MapMACs()
 	reserved := listAddrsOfMACs(v.s, macs)
@@ -53,7 +55,7 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 		maps.Copy(a.annotations, v.launcher.Annotations)
 		a.settled = launcher.ListReported()
 	}
-	if v.launcher != nil || (v.vmUID != "" && err == nil) {
+	if v.launcher != nil || (v.vmUID != "" && v.spec.err == nil) {
 		explainVMInterfaces(ctx, c, v, requests, e)
 	}
 	maps.Copy(a.annotations, template.meta.Annotations)
@@ -88,6 +90,25 @@ func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requ
 	e.SurvivesRestart.lowerTo(afterRestart)
 }
 
+// listStaticIPs returns the IPs that the annotations of the VM's launcher ask for, or those of its template if it has none.
+func (v vmCase) listStaticIPs() (addrs []netip.Addr) {
+	pod := v.spec.template.predictLauncher(v.VMName, nil)
+	if v.launcher != nil {
+		pod = kube.PodStateOf(v.launcher).Meta
+	}
+	for _, asked := range podrequest.ListAllStatic(v.Name, pod) {
+		addrs = append(addrs, asked.Addr)
+	}
+	return addrs
+}
+
+// vmSpec is what a VirtualMachine asks for. It is zero for an instance alone.
+type vmSpec struct {
+	annotations map[string]string // its own
+	template    vmTemplate
+	err         error // why it could not be read
+}
+
 // vmTemplate is the template of a VirtualMachine.
 type vmTemplate struct {
 	meta metav1.ObjectMeta
@@ -118,14 +139,13 @@ func (t vmTemplate) predictLauncher(vm owners.VMName, places []snapshot.Place) k
 	return pod
 }
 
-// readVMSpec returns the annotations and the template of a VirtualMachine. An instance alone has neither.
-func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own map[string]string, _ vmTemplate, _ error) {
+func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) vmSpec {
 	if v.vmUID == "" {
-		return nil, vmTemplate{}, nil
+		return vmSpec{}
 	}
 	object, err := c.API.Dynamic.Resource(ownerlookup.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
 	if err != nil {
-		return nil, vmTemplate{}, err
+		return vmSpec{err: err}
 	}
 	var vm struct {
 		Spec struct {
@@ -137,5 +157,5 @@ func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own map[string
 	}
 	text, _ := object.MarshalJSON() // it has just been decoded
 	err = json.Unmarshal(text, &vm)
-	return object.GetAnnotations(), vmTemplate{vm.Spec.Template.Metadata, vm.Spec.Template.Spec}, err
+	return vmSpec{object.GetAnnotations(), vmTemplate{vm.Spec.Template.Metadata, vm.Spec.Template.Spec}, err}
 }

@@ -10,13 +10,17 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -112,6 +116,10 @@ func TestTargetWhoseADDFails(t *testing.T) {
 func TestExplainVM(t *testing.T) {
 	const stopped, running = snapshottest.LineStopped, snapshottest.LineRunning
 	const ofClaim, claimKeeps = " keeper=IPAMClaim.k8s.cni.cncf.io/db.net", "IPAMClaim shop/db.net keeps 10.64.0.65"
+	askAndDisable := func(v *vmStage) {
+		v.config.KubeVirtVMAddressPersistence = false
+		v.spec.template.meta.Annotations = map[string]string{annotation.AddrsKey: v.s.WhereInAllSpaces(func(s block.Slot) bool { return s.State == block.Allocated })[0].Addr.String()}
+	}
 	reserveAndDisable := func(v *vmStage) {
 		v.config.KubeVirtVMAddressPersistence = false
 		v.s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{v.s.Blocks[0].Addr(1)}}}}}
@@ -141,6 +149,15 @@ func TestExplainVM(t *testing.T) {
 			reserveAndDisable(v)
 			v.VMI.UID = "i2"
 		}, "running/yes/yes", "src of an earlier run is still running"},
+		{"a static IP, disabled", stopped, "", askAndDisable, "stopped/yes/yes", ""},
+		{"a static IP, disabled, old launcher", running, "src", func(v *vmStage) {
+			askAndDisable(v)
+			v.VMI.UID = "i2"
+		}, "running/yes/yes", "src of an earlier run is still running"},
+		{"a static IP, disabled, first launcher", snapshottest.LineWeb0, "95f1", func(v *vmStage) {
+			askAndDisable(v)
+			v.VMI.Pods, v.launcher, v.spec = []string{"95f1"}, &corev1.Pod{ObjectMeta: v.spec.template.meta}, vmSpec{}
+		}, "running/yes/yes", ""},
 		{"an IPAMClaim", running + ofClaim, "src", func(v *vmStage) { v.claim = owner.Present }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = owner.Present, "" }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, disabled", running + ofClaim, "src", func(v *vmStage) {
