@@ -383,8 +383,10 @@ func (w *world) settle() {
 			if w.judge.writes != writes {
 				lastWrite, writes = time.Now(), w.judge.writes
 			}
-			if slices.ContainsFunc(w.processes, func(p *process) bool { return p.isAlive() && !p.isConnected() }) {
-				lastWrite = time.Now() // a pause is not over yet
+			isPaused := func(p *process) bool { return p.isAlive() && !p.isConnected() }
+			isStuck := func(u *use) bool { return time.Now().Before(u.sandbox.stuckUntil) }
+			if slices.ContainsFunc(w.processes, isPaused) || slices.ContainsFunc(w.judge.uses, isStuck) {
+				lastWrite = time.Now() // that fault is not over yet
 			}
 			unrest = w.findUnrest()
 		})
