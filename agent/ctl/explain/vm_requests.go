@@ -90,14 +90,17 @@ func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requ
 	e.SurvivesRestart.lowerTo(afterRestart)
 }
 
-// listStaticIPs returns the IPs that the annotations of the VM's launcher ask for, or those of its template if it has none.
+// listStaticIPs returns the IPs that a migration and a restart both ask for: the running launcher names them, and so does the
+// template. Without that launcher it returns none, because the records may then lack the VM's other interfaces.
 func (v vmCase) listStaticIPs() (addrs []netip.Addr) {
-	pod := v.spec.template.predictLauncher(v.VMName, nil)
-	if v.launcher != nil {
-		pod = kube.PodStateOf(v.launcher).Meta
+	if v.launcher == nil || !slices.Contains(v.vmi.Pods, string(v.launcher.UID)) {
+		return nil
 	}
-	for _, asked := range podrequest.ListAllStatic(v.Name, pod) {
-		addrs = append(addrs, asked.Addr)
+	ofTemplate := podrequest.ListAllStatic(v.Name, v.spec.template.predictLauncher(v.VMName, nil))
+	for _, asked := range podrequest.ListAllStatic(v.Name, kube.PodStateOf(v.launcher).Meta) {
+		if v.vmUID == "" || slices.ContainsFunc(ofTemplate, func(again podrequest.StaticRequest) bool { return again.Addr == asked.Addr }) {
+			addrs = append(addrs, asked.Addr)
+		}
 	}
 	return addrs
 }

@@ -119,6 +119,8 @@ func TestExplainVM(t *testing.T) {
 	askAndDisable := func(v *vmStage) {
 		v.config.KubeVirtVMAddressPersistence = false
 		v.spec.template.meta.Annotations = map[string]string{annotation.AddrsKey: v.s.WhereInAllSpaces(func(s block.Slot) bool { return s.State == block.Allocated })[0].Addr.String()}
+		v.VMI.Pods, v.launcher = []string{"src"}, &corev1.Pod{ObjectMeta: v.spec.template.meta}
+		v.launcher.UID = "src"
 	}
 	reserveAndDisable := func(v *vmStage) {
 		v.config.KubeVirtVMAddressPersistence = false
@@ -149,15 +151,23 @@ func TestExplainVM(t *testing.T) {
 			reserveAndDisable(v)
 			v.VMI.UID = "i2"
 		}, "running/yes/yes", "src of an earlier run is still running"},
-		{"a static IP, disabled", stopped, "", askAndDisable, "stopped/yes/yes", ""},
-		{"a static IP, disabled, old launcher", running, "src", func(v *vmStage) {
-			askAndDisable(v)
-			v.VMI.UID = "i2"
-		}, "running/yes/yes", "src of an earlier run is still running"},
+		{"a static IP, disabled", running, "src", askAndDisable, "running/yes/yes", ""},
 		{"a static IP, disabled, first launcher", snapshottest.LineWeb0, "95f1", func(v *vmStage) {
 			askAndDisable(v)
-			v.VMI.Pods, v.launcher, v.spec = []string{"95f1"}, &corev1.Pod{ObjectMeta: v.spec.template.meta}, vmSpec{}
+			v.VMI.Pods, v.launcher.UID = []string{"95f1"}, "95f1"
 		}, "running/yes/yes", ""},
+		{"a static IP, disabled, bare", running, "src", func(v *vmStage) {
+			askAndDisable(v)
+			v.VMUID, v.spec = "", vmSpec{}
+		}, "running/no/yes", "has no VirtualMachine"},
+		{"a static IP that the template has lost, disabled", running, "src", func(v *vmStage) {
+			askAndDisable(v)
+			v.spec = vmSpec{}
+		}, "running/no/no", "persistence Enabled"},
+		{"a static IP of an old launcher, disabled", running, "src", func(v *vmStage) {
+			askAndDisable(v)
+			v.VMI.UID, v.VMI.Pods = "i2", nil
+		}, "running/no/no", "unless it asks for static ones"},
 		{"an IPAMClaim", running + ofClaim, "src", func(v *vmStage) { v.claim = owner.Present }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = owner.Present, "" }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, disabled", running + ofClaim, "src", func(v *vmStage) {
