@@ -142,7 +142,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 		if e.Addresses[i].Verdict != gc.Kept.String() {
 			continue // the guest does not use the address
 		}
-		if at.Slot.Type != block.VM && !slices.Contains(v.listStaticIPs(), at.Addr) {
+		if at.Slot.Type != block.VM && config.KubeVirtVMAddressPersistence { // otherwise no agent transfers it
 			e.SurvivesRestart = survivesNot
 			e.Findings.addAll(Finding{
 				What:   fmt.Sprintf("IP %s still belongs to pod %s, because the agent on node %s has not transferred it to the VM yet", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),

@@ -156,6 +156,10 @@ func TestExplainVM(t *testing.T) {
 			askAndDisable(v)
 			v.VMI.Pods, v.launcher.UID = []string{"95f1"}, "95f1"
 		}, "running/yes/yes", ""},
+		{"a static IP that is not transferred yet", snapshottest.LineWeb0, "95f1", func(v *vmStage) {
+			askAndDisable(v)
+			v.VMI.Pods, v.launcher.UID, v.config.KubeVirtVMAddressPersistence = []string{"95f1"}, "95f1", true
+		}, "running/no/yes", "still belongs to pod web-0"},
 		{"a static IP, disabled, bare", running, "src", func(v *vmStage) {
 			askAndDisable(v)
 			v.VMUID, v.spec = "", vmSpec{}
