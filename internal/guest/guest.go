@@ -90,16 +90,26 @@ func (s Spec) ListFirstLinks() []string {
 }
 
 // MapMACs returns the macAddress of each interface that has one, by the names that its link can have.
-func (s Spec) MapMACs() (macs map[string]string) {
+func (s Spec) MapMACs() map[string]string {
+	return s.mapByLink(func(i Interface) string { return i.MACAddress })
+}
+
+// MapNames returns the name that the VM's author has given each interface, by the names that its link can have.
+func (s Spec) MapNames() map[string]string {
+	return s.mapByLink(func(i Interface) string { return i.Name })
+}
+
+// mapByLink leaves out the interfaces whose value is "".
+func (s Spec) mapByLink(valueOf func(Interface) string) (values map[string]string) {
 	for _, i := range s.Domain.Devices.Interfaces {
-		for _, link := range s.ListLinks(func(other Interface) bool { return other.Name == i.Name && other.MACAddress != "" }) {
-			if macs == nil {
-				macs = map[string]string{}
+		for _, link := range s.ListLinks(func(other Interface) bool { return other.Name == i.Name && valueOf(other) != "" }) {
+			if values == nil {
+				values = map[string]string{}
 			}
-			macs[link] = i.MACAddress
+			values[link] = valueOf(i)
 		}
 	}
-	return macs
+	return values
 }
 
 const ordinalPrefix = "net"

@@ -4,6 +4,7 @@ package guest
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"testing"
 )
@@ -90,5 +91,15 @@ func TestWhichLinksCarryTheSameInterface(t *testing.T) {
 		if mayBeSame, isOrdinal := MayBeSameLink(tt.ofSource, tt.ofTarget), IsOrdinalNameOf(tt.ofSource, tt.ofTarget, links); mayBeSame != tt.mayBeSame || isOrdinal != tt.isOrdinal {
 			t.Errorf("%+v: got %t and %t", tt, mayBeSame, isOrdinal)
 		}
+	}
+}
+
+func TestInterfaceNamesByLink(t *testing.T) {
+	var s Spec
+	err := json.Unmarshal([]byte(`{"networks": [{"name": "nat", "pod": {}}, {"name": "lan", "multus": {}}],
+		"domain": {"devices": {"interfaces": [{"name": "lan"}, {"name": "nat"}]}}}`), &s)
+	want := map[string]string{FirstLink: "nat", "pod094a367b026": "lan", "net1": "lan"}
+	if got := s.MapNames(); err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %v, %v", got, err)
 	}
 }
