@@ -23,6 +23,7 @@ const (
 type MACEntry struct {
 	Reservation, Name, MAC string
 	Addr                   netip.Addr
+	NamespaceSelector      string // of the reservation
 }
 
 // String names the MAC reservation for people.
@@ -31,6 +32,12 @@ func (e MACEntry) String() string {
 		return fmt.Sprintf("MAC address %s in IPReservation %s", e.MAC, e.Reservation)
 	}
 	return fmt.Sprintf("MAC address %s (%q) in IPReservation %s", e.MAC, e.Name, e.Reservation)
+}
+
+// ExcludesNamespace returns why the namespaceSelector of e does not select a namespace, or "".
+func (e MACEntry) ExcludesNamespace(n Namespace) string {
+	reason, _ := checkSelector("spec.namespaceSelector", e.NamespaceSelector, "namespace", n.Name, n.Labels)
+	return reason
 }
 
 // HasMACReservations reports whether there is any MAC reservation.
@@ -59,7 +66,7 @@ func selectEntries(reservations []Reservation, matches func(*MACReservation, net
 			m := &r.Hosts[i]
 			for _, addr := range m.Addrs {
 				if matches(m, addr) {
-					entries = append(entries, MACEntry{r.Name, m.Name, m.MAC, addr})
+					entries = append(entries, MACEntry{r.Name, m.Name, m.MAC, addr, r.NamespaceSelector})
 				}
 			}
 		}

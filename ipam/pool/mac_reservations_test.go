@@ -38,3 +38,40 @@ func TestMACConflicts(t *testing.T) {
 		}
 	}
 }
+
+func TestEntryExcludesNamespace(t *testing.T) {
+	ofTeam := Namespace{Name: "shop", Labels: map[string]string{"team": "a"}}
+	for _, tt := range []struct {
+		selector  string
+		namespace Namespace
+		want      string
+	}{
+		{"", Namespace{}, ""},
+		{"team=a", ofTeam, ""},
+		{"team=b", ofTeam, "does not select namespace shop"},
+		{"team=a &&", ofTeam, "cannot be read"},
+		{"!team", Namespace{Name: "shop"}, "are not known"},
+		{"!team", Namespace{}, "needs a namespace"},
+	} {
+		r := reservationOf("vms", "a 10.1.0.1")
+		r.NamespaceSelector = tt.selector
+		if got := ListMACEntries(r)[0].ExcludesNamespace(tt.namespace); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
+			t.Errorf("%q and %v: got %q, want %q", tt.selector, tt.namespace, got, tt.want)
+		}
+	}
+}
+
+func TestValidateSelectorOfReservation(t *testing.T) {
+	withHost := reservationOf("vms", "02:00:00:00:00:01 10.1.0.1")
+	onlyCIDRs := Reservation{Name: "routers", CIDRs: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/30")}}
+	for _, tt := range []struct {
+		r        Reservation
+		selector string
+		isValid  bool
+	}{{withHost, "team in (a, b)", true}, {withHost, "a && b", false}, {onlyCIDRs, "", true}, {onlyCIDRs, "team=a", false}} {
+		tt.r.NamespaceSelector = tt.selector
+		if err := tt.r.Validate(); (err == nil) != tt.isValid {
+			t.Errorf("%s with %q: %v", tt.r.Name, tt.selector, err)
+		}
+	}
+}

@@ -170,6 +170,8 @@ type Reservation struct {
 	CIDRs        []netip.Prefix
 	AddressSpace string // it applies only to the pools of this space
 	Hosts        []MACReservation
+	// NamespaceSelector selects the namespaces whose pods and VMs may have the addresses of Hosts. Empty means all.
+	NamespaceSelector string
 }
 
 // MACReservation reserves addresses for the interface with one MAC address. No other owner gets them, not even by name.

@@ -121,6 +121,10 @@ func (r Reservation) Validate() error {
 	if len(r.CIDRs) == 0 && len(r.Hosts) == 0 {
 		errs = append(errs, errors.New("spec.reservedCIDRs: empty; name at least one CIDR, or a MAC reservation in spec.hosts"))
 	}
+	if r.NamespaceSelector != "" && len(r.Hosts) == 0 {
+		errs = append(errs, errors.New("spec.namespaceSelector: limits only spec.hosts, which is empty; remove it, and use a range to keep IPs for some namespaces"))
+	}
+	errs = append(errs, validateSelector("spec.namespaceSelector", r.NamespaceSelector))
 	for i, m := range r.Hosts {
 		if err := m.validate(); err != nil {
 			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, NameMACReservation(err, m.Name)))

@@ -111,6 +111,29 @@ spec:
                 maxItems: 4096
                 type: array
                 x-kubernetes-list-type: atomic
+              namespaceSelector:
+                description: |-
+                  NamespaceSelector is a label selector for the namespaces that may use the hosts. In any other namespace, a VM or
+                  pod with one of their MAC addresses does not start. It does not limit reservedCIDRs. The default is all namespaces.
+                maxLength: 4096
+                type: string
+                x-kubernetes-validations:
+                - messageExpression: '''not a label selector; '' + (self.contains(''all()'')
+                    ? ''leave it empty to select all'' : self.contains(''has('') ?
+                    ''write the key alone for "has the label", !key for "has not"''
+                    : self.contains(''&&'') ? ''separate requirements with commas''
+                    : self.contains(''||'') ? ''use "key in (a, b)"'' : self.contains("''")
+                    || self.contains(''"'') ? ''write values without quotes'' : ''use
+                    the Kubernetes syntax: key=value, key in (a, b), key, !key'')'
+                  rule: (self + ',').matches(r'^(([ \t\r\n]*(![ \t\r\n]*([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?|([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?([
+                    \t\r\n]*(=|==|!=)[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?|[
+                    \t\r\n]*[<>][ \t\r\n]*[0-9]{1,18}|[ \t\r\n]+(in|notin)[ \t\r\n]*[(][
+                    \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[ \t\r\n]*(,[
+                    \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[ \t\r\n]*)*[)])?)[
+                    \t\r\n]*,)+|[ \t\r\n]*,)$')
+                - message: not a label selector; the part of a key before / has at
+                    most 253 characters
+                  rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
               reservedCIDRs:
                 description: ReservedCIDRs are IPv4 and IPv6 CIDRs that Allod does
                   not allocate automatically.
@@ -134,6 +157,11 @@ spec:
                 reservation in spec.hosts'
               rule: (has(self.reservedCIDRs) && size(self.reservedCIDRs) > 0) || (has(self.hosts)
                 && size(self.hosts) > 0)
+            - fieldPath: .namespaceSelector
+              message: limits only spec.hosts, which is empty; remove it, and use
+                a range to keep IPs for some namespaces
+              rule: '!has(self.namespaceSelector) || size(self.namespaceSelector)
+                == 0 || (has(self.hosts) && size(self.hosts) > 0)'
             - fieldPath: .addressSpace
               message: cannot change; create another reservation
               rule: '(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace)

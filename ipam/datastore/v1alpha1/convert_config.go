@@ -97,7 +97,7 @@ func (o *IPPool) Validate() error {
 // FromReservation returns the stored form of r.
 func FromReservation(r pool.Reservation) *IPReservation {
 	o := record.FromReservation(r)
-	spec := IPReservationSpec{ReservedCIDRs: o.Spec.ReservedCIDRs, AddressSpace: o.Spec.AddressSpace}
+	spec := IPReservationSpec{ReservedCIDRs: o.Spec.ReservedCIDRs, AddressSpace: o.Spec.AddressSpace, NamespaceSelector: Selector(o.Spec.NamespaceSelector)}
 	for _, h := range o.Spec.Hosts {
 		spec.Hosts = append(spec.Hosts, MACReservation(h))
 	}
@@ -106,7 +106,7 @@ func FromReservation(r pool.Reservation) *IPReservation {
 
 // Reservation returns the value of o.
 func (o *IPReservation) Reservation() (pool.Reservation, error) {
-	spec := record.ReservationSpec{ReservedCIDRs: o.Spec.ReservedCIDRs, AddressSpace: o.Spec.AddressSpace}
+	spec := record.ReservationSpec{ReservedCIDRs: o.Spec.ReservedCIDRs, AddressSpace: o.Spec.AddressSpace, NamespaceSelector: string(o.Spec.NamespaceSelector)}
 	for _, h := range o.Spec.Hosts {
 		spec.Hosts = append(spec.Hosts, record.MACReservation(h))
 	}
@@ -121,7 +121,8 @@ func (o *IPReservation) Validate() error {
 	} else {
 		err = r.Validate()
 	}
-	return errors.Join(err, checkCount("reservedCIDRs", len(o.Spec.ReservedCIDRs), maxReserved), checkMACReservationLimits(o.Spec.Hosts))
+	return errors.Join(err, checkCount("reservedCIDRs", len(o.Spec.ReservedCIDRs), maxReserved), checkMACReservationLimits(o.Spec.Hosts),
+		checkSelectorLimits("namespaceSelector", o.Spec.NamespaceSelector, maxSelector))
 }
 
 // FromConfig returns the stored form of c with every field written out.

@@ -315,6 +315,7 @@ type IPReservation struct {
 // IPReservationSpec has the reserved CIDRs, which may overlap, and the hosts.
 //
 // +kubebuilder:validation:XValidation:rule=`(has(self.reservedCIDRs) && size(self.reservedCIDRs) > 0) || (has(self.hosts) && size(self.hosts) > 0)`,message="spec.reservedCIDRs: empty; name at least one CIDR, or a MAC reservation in spec.hosts"
+// +kubebuilder:validation:XValidation:rule=`!has(self.namespaceSelector) || size(self.namespaceSelector) == 0 || (has(self.hosts) && size(self.hosts) > 0)`,message=`limits only spec.hosts, which is empty; remove it, and use a range to keep IPs for some namespaces`,fieldPath=.namespaceSelector
 // +kubebuilder:validation:XValidation:rule=`(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace) ? oldSelf.addressSpace : "")`,message=`cannot change; create another reservation`,fieldPath=.addressSpace
 type IPReservationSpec struct {
 	// ReservedCIDRs are IPv4 and IPv6 CIDRs that Allod does not allocate automatically.
@@ -340,6 +341,12 @@ type IPReservationSpec struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=4096
 	Hosts []MACReservation `json:"hosts,omitempty"`
+	// NamespaceSelector is a label selector for the namespaces that may use the hosts. In any other namespace, a VM or
+	// pod with one of their MAC addresses does not start. It does not limit reservedCIDRs. The default is all namespaces.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=4096
+	NamespaceSelector Selector `json:"namespaceSelector,omitempty"`
 }
 
 // MACReservation reserves IP addresses for the interface with one MAC address. No other interface or Service gets them.

@@ -156,8 +156,8 @@ func TestUninstallCluster(t *testing.T) {
 	}
 
 	// The enabled pool, two DaemonSets, the block, the Deployment, the Lease, two for each of eleven CRDs, the pool's finalizer,
-	// and two for each of the two protecting policies and their bindings.
-	const allWrites = 37
+	// and two for each of the three protecting policies and their bindings.
+	const allWrites = 41
 	failed := 0
 	for out := uninstall(); out.Exit != 0; out = uninstall() {
 		if failed++; failed > allWrites || !strings.Contains(out.Stderr, "run the same command again") {

@@ -47,7 +47,7 @@ var _ = Describe("The protecting policies", Ordered, func() {
 		for range 2 {
 			Expect(w.run(ctx, "! kubectl delete -f install.yaml 2>&1")).To(ContainSubstring("allow-deletion"))
 		}
-		Expect(w.run(ctx, "kubectl get validatingadmissionpolicies,validatingadmissionpolicybindings -o name | grep -c allod-protect-")).To(Equal("4\n"))
+		Expect(w.run(ctx, "kubectl get validatingadmissionpolicies,validatingadmissionpolicybindings -o name | grep -c allod-protect-")).To(Equal("6\n"))
 		Expect(w.run(ctx, hasField)).To(Equal("true"))
 	})
 })

@@ -25,9 +25,10 @@ type Reservation struct {
 
 // ReservationSpec is described at v1alpha1.IPReservationSpec.
 type ReservationSpec struct {
-	ReservedCIDRs []string         `json:"reservedCIDRs,omitempty"`
-	AddressSpace  string           `json:"addressSpace,omitempty"`
-	Hosts         []MACReservation `json:"hosts,omitempty"`
+	ReservedCIDRs     []string         `json:"reservedCIDRs,omitempty"`
+	AddressSpace      string           `json:"addressSpace,omitempty"`
+	Hosts             []MACReservation `json:"hosts,omitempty"`
+	NamespaceSelector string           `json:"namespaceSelector,omitempty"`
 }
 
 // MACReservation is described at v1alpha1.MACReservation.
@@ -39,7 +40,7 @@ type MACReservation struct {
 
 // FromReservation returns the stored form of r.
 func FromReservation(r pool.Reservation) *Reservation {
-	o := &Reservation{Type: typeOf(KindReservation), Meta: Meta{Name: r.Name}, Spec: ReservationSpec{AddressSpace: r.AddressSpace}}
+	o := &Reservation{Type: typeOf(KindReservation), Meta: Meta{Name: r.Name}, Spec: ReservationSpec{AddressSpace: r.AddressSpace, NamespaceSelector: r.NamespaceSelector}}
 	for _, c := range r.CIDRs {
 		o.Spec.ReservedCIDRs = append(o.Spec.ReservedCIDRs, c.String())
 	}
@@ -56,7 +57,7 @@ func FromReservation(r pool.Reservation) *Reservation {
 // Reservation returns the value of o.
 func (o *Reservation) Reservation() (pool.Reservation, error) {
 	var errs []error
-	r := pool.Reservation{Name: o.Name, AddressSpace: o.Spec.AddressSpace}
+	r := pool.Reservation{Name: o.Name, AddressSpace: o.Spec.AddressSpace, NamespaceSelector: o.Spec.NamespaceSelector}
 	for i, s := range o.Spec.ReservedCIDRs {
 		c, err := parseCIDR(s)
 		if err != nil {
