@@ -19,6 +19,7 @@ resources:
 - rbac/fence.yaml
 - rbac/node.yaml
 - rbac/operator.yaml
+- rbac/tenant.yaml
 - rbac/troubleshooter.yaml
 - rbac/viewer.yaml
 - protect-blocks.yaml
