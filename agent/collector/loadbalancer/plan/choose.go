@@ -148,7 +148,7 @@ func (d *decision) chooseUnused(m *member, from pools) netip.Addr {
 func (d *decision) whyUnavailable(m *member, p pool.Pool, a netip.Addr) Condition {
 	o := m.owner
 	inUse := func(by string) Condition {
-		return AddressInUse.because("%s is in use by %s; share it with a sharing key, or ask for another address", a, by)
+		return AddressInUse.because("%s is in use by %s; %s", a, by, d.adviseOnUsedAddress(o, a))
 	}
 	verdict := d.requestOf(m).Judge(d.pools.withAllRanges(p), a, permit.Static)
 	predecessor := d.predecessorAt(o, a)
@@ -179,16 +179,24 @@ func (d *decision) whyUnavailable(m *member, p pool.Pool, a netip.Addr) Conditio
 	return Condition{}
 }
 
-// describeUser names the owner of a for a message: the one that this decision has chosen, or else the
-// recorded one. It returns "" if a has no owner.
-func (d *decision) describeUser(a netip.Addr) string {
+// findUser returns the owner of a: the one that this decision has chosen, or else the recorded one.
+func (d *decision) findUser(a netip.Addr) (_ block.Owner, exists bool) {
 	switch slot := d.slots[a]; {
 	case d.assignedTo[a] != nil:
-		return d.assignedTo[a].ServiceName()
+		return d.assignedTo[a].Owner, true
 	case slot.State == block.Allocated:
-		return cmp.Or(slot.Active.ServiceName(), fmt.Sprintf("another owner (see kubectl allod who-has %s)", a))
+		return slot.Active, true
 	}
-	return ""
+	return block.Owner{}, false
+}
+
+// describeUser names the owner of a for a message. It returns "" if a has no owner.
+func (d *decision) describeUser(a netip.Addr) string {
+	user, exists := d.findUser(a)
+	if !exists {
+		return ""
+	}
+	return cmp.Or(user.ServiceName(), fmt.Sprintf("another owner (see kubectl allod who-has %s)", a))
 }
 
 // exhaustedCondition explains that the eligible pools and ranges are full (case L17).

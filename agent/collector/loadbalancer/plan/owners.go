@@ -43,6 +43,10 @@ func (o *owner) isShowing(a netip.Addr) bool {
 	return slices.ContainsFunc(o.members, func(m *member) bool { return m.isShowing(a) })
 }
 
+func (o *owner) hasMember(s *Service) bool {
+	return slices.ContainsFunc(o.members, func(m *member) bool { return m.Service == s })
+}
+
 // buildMembers returns the served Services with their requests, the oldest first.
 func (d *decision) buildMembers() (out []*member) {
 	for _, s := range d.Services {

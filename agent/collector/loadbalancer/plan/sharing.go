@@ -92,6 +92,31 @@ func whyCannotShare(x, y *Service) string {
 	return ""
 }
 
+const keyIsOfNamespace = "a sharing key does not cross namespaces"
+
+// adviseOnUsedAddress says what the members of o can do about an address that others use. It advises a sharing key only
+// if that can help.
+func (d *decision) adviseOnUsedAddress(o *owner, a netip.Addr) string {
+	const another = "ask for another address"
+	user, _ := d.findUser(a)
+	hasSameKey := func(s *Service) bool { return s.Owner() == o.Owner && !o.hasMember(s) }
+	switch {
+	case user.ServiceName() == "": // a pod has it, or a Service that Allod does not serve
+		return another
+	case user.Namespace != o.Namespace:
+		return keyIsOfNamespace + ", so " + another + ", or move the Services into one namespace"
+	case user == o.Owner:
+		return "wait until the Service that has left the group no longer shows it"
+	case slices.ContainsFunc(d.shownBy[a], hasSameKey):
+		return "that Service has the same sharing key but cannot join the group, so follow the advice in its condition, or " + another
+	case user.SharingKey != "":
+		return fmt.Sprintf("share it by setting the sharing key %q, or %s", user.SharingKey, another)
+	case o.SharingKey != "":
+		return fmt.Sprintf("share it by giving that Service the sharing key %q too, or %s", o.SharingKey, another)
+	}
+	return "share it by giving both Services one sharing key, or " + another
+}
+
 func groupMismatchCondition(w wish, shared netip.Addr) Condition {
 	return SharingConflict.because("the Service asks for %s, and its sharing group has %s; make the requests of all members agree, or use another sharing key", w, shared)
 }

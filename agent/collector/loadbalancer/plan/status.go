@@ -79,9 +79,7 @@ func (s *Service) Remarks() string {
 // pass, so m gets it in the next one (INV-1).
 func (d *decision) waitForFormerMembers(m *member, s Status) Status {
 	for _, a := range s.Addrs {
-		isOutsider := func(other *Service) bool {
-			return !slices.ContainsFunc(m.owner.members, func(mate *member) bool { return mate.Service == other })
-		}
+		isOutsider := func(other *Service) bool { return !m.owner.hasMember(other) }
 		i := slices.IndexFunc(d.shownBy[a], isOutsider)
 		if i < 0 || m.isShowing(a) {
 			continue
@@ -134,6 +132,10 @@ func (d *decision) unlessStatusConflict(s Status, o *owner) Status {
 	if !s.Moves() || s.Service.OtherWriter == "" {
 		return s
 	}
+	if s.Condition.Waits() && len(s.Addrs) < len(s.Service.Shown) { // The command below would leave it without a working address.
+		why := StatusConflict.because("%s; until then its status stays as field manager %q has written it", s.Condition.Message, s.Service.OtherWriter)
+		return Status{Service: s.Service, Addrs: s.Service.Shown, Condition: why}
+	}
 	want := "no address"
 	if len(s.Addrs) > 0 {
 		want = joinFirst(s.Addrs, " and ")
@@ -154,10 +156,12 @@ func (d *decision) whyNotAdopted(s Status, o *owner) string {
 		return ""
 	}
 	for _, a := range s.Service.Shown {
-		switch by := d.describeUser(a); {
+		switch user, isInUse := d.findUser(a); {
 		case d.belongsTo(o, a), slices.Contains(s.Addrs, a):
-		case by != "":
-			return fmt.Sprintf("%s is in use by %s; ", a, by)
+		case user.ServiceName() != "" && user.Namespace != o.Namespace:
+			return fmt.Sprintf("%s is in use by %s, and %s: move the Services into one namespace to keep the address; otherwise ", a, user.ServiceName(), keyIsOfNamespace)
+		case isInUse:
+			return fmt.Sprintf("%s is in use by %s; ", a, d.describeUser(a))
 		case !d.pools.canAdopt(a):
 			return fmt.Sprintf("%s is in no active IPPool with allowedUses [LoadBalancer]: create one to keep the address; otherwise ", a)
 		}
