@@ -52,6 +52,7 @@ type Conf struct {
 	// Raw is stdin, for direct mode. Never log it.
 	Raw []byte
 
+	hasIsGateway       bool // the main plugin has isGateway or isDefaultGateway, whatever its name is
 	addsDefaultRoute   bool // the main plugin adds a default route, unless a default route names a gateway
 	copiesDeviceRoutes bool // the main plugin copies the routes of its device
 	usesDefaultLink    bool // the main plugin attaches the interface to the link of the host's default route

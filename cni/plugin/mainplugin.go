@@ -17,7 +17,8 @@ func (c *Conf) noteMainPlugin(n netconf) {
 	}
 	mode := lenientString(n.Mode)
 	isBridge := c.Type == "bridge"
-	isBridgeWithGateway := isBridge && (isTrue(n.IsGateway) || isTrue(n.IsDefaultGateway))
+	c.hasIsGateway = isTrue(n.IsGateway) || isTrue(n.IsDefaultGateway)
+	isBridgeWithGateway := isBridge && c.hasIsGateway
 	c.NeedGateway = c.Type == "ptp" || isBridgeWithGateway
 	// An unknown main plugin counts as one with a shared segment. If it has none, two addresses
 	// of the pool stay unused. The opposite mistake would be worse: a pod with the broadcast

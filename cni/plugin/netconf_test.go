@@ -115,28 +115,28 @@ func TestConf(t *testing.T) {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":true`, 1),
 			func(c *Conf) {
 				c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "cni0"
-				c.hostLink, c.Probe = "cni0", false
+				c.hostLink, c.Probe, c.hasIsGateway = "cni0", false, true
 			},
 		},
 		"a bridge that is default gateway needs one": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isDefaultGateway":true`, 1),
 			func(c *Conf) {
 				c.Type, c.NeedGateway, c.addsDefaultRoute, c.gatewayLink = "bridge", true, true, "cni0"
-				c.hostLink, c.Probe = "cni0", false
+				c.hostLink, c.Probe, c.hasIsGateway = "cni0", false, true
 			},
 		},
 		"the gateway of a VLAN is on a link of its own": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":true,"bridge":"br1","vlan":7`, 1),
 			func(c *Conf) {
 				c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "br1.7"
-				c.hostLink, c.Probe = "br1", false
+				c.hostLink, c.Probe, c.hasIsGateway = "br1", false, true
 			},
 		},
 		"a plain bridge needs none": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":false,"isDefaultGateway":"maybe"`, 1),
 			func(c *Conf) { c.Type, c.hostLink = "bridge", "cni0" },
 		},
-		"isGateway of another plugin": {strings.Replace(conf(""), `"macvlan"`, `"macvlan","isGateway":true`, 1), func(*Conf) {}},
+		"isGateway of another plugin": {strings.Replace(conf(""), `"macvlan"`, `"macvlan","isGateway":true`, 1), func(c *Conf) { c.hasIsGateway = true }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			want := defaults()

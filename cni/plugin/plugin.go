@@ -140,7 +140,8 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (_ types.Result, err er
 		if err != nil {
 			return err
 		}
-		if err := conf.checkGatewaysAreFree(ctx, r.IfName, link, reply, listHostAddrs); err != nil {
+		// No network is subject to both checks: one is for those with isGateway, and the other for those without.
+		if err := cmp.Or(conf.checkGatewaysAreFree(ctx, r.IfName, link, reply, listHostAddrs), conf.checkTargetHasUplink(r.IfName, link, reply)); err != nil {
 			releaseRefused(ctx, b, r)
 			return err
 		}

@@ -31,6 +31,7 @@ type podLink interface {
 	Await(ctx context.Context, limit time.Duration) error
 	Probe(ctx context.Context, addrs []netip.Addr) (map[netip.Addr]probe.MAC, error)
 	FindRouters(ctx context.Context, gateways []netip.Addr, hidesMAC bool) (map[netip.Addr]probe.MAC, error)
+	FindEmptyBridge() (string, error)
 	Announce(addrs []netip.Addr) error
 	EnableIPv6Announcements() error
 }

@@ -20,6 +20,7 @@ import (
 type modelLink struct {
 	connectedErr, awaitErr error
 	taken                  []netip.Addr
+	emptyBridge            string
 	did                    []string
 }
 
@@ -38,6 +39,8 @@ func (l *modelLink) findOwners(addrs []netip.Addr) map[netip.Addr]probe.MAC {
 }
 
 func (l *modelLink) CheckConnected() error { return l.connectedErr }
+
+func (l *modelLink) FindEmptyBridge() (string, error) { return l.emptyBridge, l.connectedErr }
 
 func (l *modelLink) Await(_ context.Context, limit time.Duration) error {
 	l.note("wait %v", limit)

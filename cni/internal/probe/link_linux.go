@@ -185,15 +185,22 @@ func (l *Link) makeReady(ctx context.Context, limit time.Duration) error {
 	if err := awaitLink(ctx, pod, index, limit); err != nil {
 		return err
 	}
-	if link.kind == "veth" && link.isLowerFar {
-		// The index means another link, or none, if the peer is not on the host.
-		if peer, err := host.readLink(link.lower); err == nil && peer.kind == "veth" && peer.lower == index {
-			if err := awaitLink(ctx, host, link.lower, limit); err != nil {
-				return err
-			}
+	if peer, isOnHost := l.findHostPeer(); isOnHost {
+		if err := awaitLink(ctx, host, peer.index, limit); err != nil {
+			return err
 		}
 	}
 	return l.runInPod(func() error { return l.openSocket(index) })
+}
+
+// findHostPeer returns the other end of the open link, if that is a veth which leads to the host.
+func (l *Link) findHostPeer() (peer linkState, isOnHost bool) {
+	if l.state.kind != "veth" || !l.state.isLowerFar {
+		return peer, false
+	}
+	// The index means another link, or none, if the peer is not on the host.
+	peer, err := l.host.readLink(l.state.lower)
+	return peer, err == nil && peer.kind == "veth" && peer.lower == l.state.index
 }
 
 // openSocket opens l.socket for the pod's link, on that link or its parent in the namespace of the calling thread.

@@ -33,6 +33,9 @@ func (*Link) FindRouters(context.Context, []netip.Addr, bool) (map[netip.Addr]MA
 	return nil, errors.ErrUnsupported
 }
 
+// FindEmptyBridge fails.
+func (*Link) FindEmptyBridge() (string, error) { return "", errors.ErrUnsupported }
+
 // Announce fails.
 func (*Link) Announce([]netip.Addr) error { return errors.ErrUnsupported }
 

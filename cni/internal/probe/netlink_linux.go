@@ -17,12 +17,15 @@ const portForwarding = 3
 // linkState is what the kernel says about a link.
 type linkState struct {
 	index      int
+	name       string
 	flags      uint32
 	mac        MAC
 	isEthernet bool
 	kind       string // "veth", "ipvlan" and so on
 	lower      int    // the index of the parent or of the veth's peer
 	isLowerFar bool   // that link is in another network namespace
+	lowerNetns int32  // the ID of that namespace
+	bridge     int    // the index of the bridge whose port the link is, or 0
 	isBlocked  bool   // the link is a port of a bridge, and does not forward
 }
 
@@ -60,16 +63,18 @@ func (s routeSocket) setFlag(index int, flag uint32, isSet bool) error {
 // decodeLink decodes a struct ifinfomsg with its attributes.
 func decodeLink(body []byte) linkState {
 	link := rtnl.DecodeLink(body)
-	l := linkState{index: int(link.Index), flags: link.Flags}
+	l := linkState{index: int(link.Index), name: link.Text(unix.IFLA_IFNAME), flags: link.Flags}
 	if mac := link.Attributes[unix.IFLA_ADDRESS]; len(mac) == len(l.mac) {
 		l.mac, l.isEthernet = MAC(mac), link.Type == unix.ARPHRD_ETHER
 	}
 	lower, _ := link.Int32(unix.IFLA_LINK)
 	l.lower = int(lower)
-	_, l.isLowerFar = link.Attributes[unix.IFLA_LINK_NETNSID]
+	l.lowerNetns, l.isLowerFar = link.Int32(unix.IFLA_LINK_NETNSID)
 	info := rtnl.DecodeAttributes(link.Attributes[unix.IFLA_LINKINFO])
 	l.kind = info.Text(unix.IFLA_INFO_KIND)
 	if info.Text(unix.IFLA_INFO_SLAVE_KIND) == "bridge" {
+		master, _ := link.Int32(unix.IFLA_MASTER)
+		l.bridge = int(master)
 		state := rtnl.DecodeAttributes(info[unix.IFLA_INFO_SLAVE_DATA])[unix.IFLA_BRPORT_STATE]
 		l.isBlocked = len(state) == 1 && state[0] != portForwarding
 	}
