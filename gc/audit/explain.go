@@ -22,7 +22,7 @@ var reasonTexts = map[owner.Reason]string{
 	owner.UnknownType:      "Not released: a newer version of Allod allocated it, for a use that this version does not know",
 	owner.NodeExists:       "In use: the node exists",
 	owner.NodeHasPods:      "Not released: the node no longer exists, but its pods may still have IPs",
-	owner.NodeSilent:       "Not released: the OWNER was deleted, but may still run because its node is not Ready. If the machine is off, give the node the taint node.kubernetes.io/out-of-service",
+	owner.NodeSilent:       "Not released: the OWNER was deleted or has finished, but may still run because its node is not Ready. If the machine is off, give the node the taint node.kubernetes.io/out-of-service",
 	owner.OwnerExists:      "In use: the OWNER exists",
 	owner.OwnerEnding:      "In use: the OWNER is being deleted, and may still run",
 	owner.SandboxRuns:      `In use: the pod was deleted or has finished, but its sandbox still runs on its node, and keeps the IP until it ends. To end it, run "crictl stopp" there; if the runtime has forgotten it, see the log of the node's agent`,

@@ -18,7 +18,7 @@ const (
 	SandboxRuns      Reason = "SandboxRuns"    // the pod is gone, but its node's agent reports that its sandbox runs
 	OwnerNotKnown    Reason = "OwnerNotKnown"  // nobody can tell whether the owner exists
 	StaticPod        Reason = "StaticPod"      // a static pod ends with its node, and the API server may not list it
-	NodeSilent       Reason = "NodeSilent"     // the owner is deleted, but may still run, because its node is not Ready
+	NodeSilent       Reason = "NodeSilent"     // the owner is deleted or has finished, but may still run, because its node is not Ready
 	CollectionOff    Reason = "CollectionOff"  // the owner is gone, and leakGracePeriod is 0
 	Retained         Reason = "Retained"       // no pod has the address, and its keeper keeps it for the next one
 	Expires          Reason = "Expires"        // the owner cannot be looked up, and the record has a fixed lifetime; also comes with a Leaked

@@ -6,12 +6,14 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
@@ -82,5 +84,26 @@ func (j Judgement) WithCollector(ctx context.Context, st store.Store, places []s
 
 // DescribeReason says in words what the collector does with the address a, and why.
 func (j Judgement) DescribeReason(r owner.Reason, a netip.Addr, s block.Slot) string {
-	return audit.Explain(r, a, s, output.Duration(j.Policy.GraceOf(s.Type)), j.Collector.Presence, j.Program)
+	text := audit.Explain(r, a, s, output.Duration(j.Policy.GraceOf(s.Type)), j.Collector.Presence, j.Program)
+	if l, isRead := j.Lookup.(Lookup); isRead && l.hasFinished(s.Active) {
+		return ofFinishedPod.Replace(text)
+	}
+	return text
+}
+
+// ofFinishedPod corrects the collector's words, to which a finished pod is the same as a deleted one.
+var ofFinishedPod = strings.NewReplacer(
+	"the pod was deleted or has finished", "the pod has finished",
+	"the pod no longer exists", "the pod has finished",
+	"the pod and its node no longer exist", "the pod has finished, and its node no longer exists",
+)
+
+// hasFinished reports whether Read has found the pod of o in the phase Succeeded or Failed.
+func (l Lookup) hasFinished(o block.Owner) bool {
+	some, ok := l.Partial()
+	if !ok {
+		return false
+	}
+	pod := some.Pod(o.Namespace, o.Pod)
+	return pod != nil && string(pod.UID) == o.PodUID && kubeobjects.HasEnded(pod)
 }

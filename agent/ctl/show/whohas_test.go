@@ -110,3 +110,30 @@ func TestWhoHasNamesNodesAndServicesInItsFirstLine(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoHasTellsAFinishedPodFromADeletedOne(t *testing.T) {
+	for _, isNodeReady := range []bool{true, false} {
+		s, nodes := clustertest.NewHealthyCluster(t, 1)
+		if !isNodeReady {
+			nodes[0].Node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}
+		}
+		s.PutNodes(nodes)
+		pod, err := s.Cluster.API.Core.Pods("shop").Get(t.Context(), "web-0", metav1.GetOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		pod.APIVersion, pod.Kind, pod.Status.Phase = "v1", "Pod", corev1.PodSucceeded
+		s.Put(pod)
+		whole, err := s.Cluster.Snapshot(t.Context(), output.NewProgress(io.Discard))
+		if err != nil {
+			t.Fatal(err)
+		}
+		list, err := findHolders(t.Context(), s.Cluster, whole, []netip.Addr{netip.MustParseAddr("10.64.0.2")}, problem.Agent)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if why := list.Addresses[0].Why; !strings.Contains(why, "has finished") || strings.Contains(why, "deleted") {
+			t.Errorf("node is ready: %t: %s", isNodeReady, why)
+		}
+	}
+}

@@ -270,7 +270,7 @@ func TestRelease(t *testing.T) {
 	there := add(t, lost, 1)[0].Addr.String()
 	vanish(t, lost)
 	silence(t, "node-b")
-	o.run("", "release", there).ends(1, "nothing was changed", "(pod shop/lost) is kept: the pod was deleted, but may still run because its node is not Ready", corev1.TaintNodeOutOfService, "--force")
+	o.run("", "release", there).ends(1, "nothing was changed", "(pod shop/lost) is kept: the pod was deleted or has finished, but may still run because its node is not Ready", corev1.TaintNodeOutOfService, "--force")
 	o.run("", "check").lacks(there)
 	_, err := server.Core().CoreV1().Nodes().Patch(t.Context(), "node-b", types.MergePatchType, []byte(`{"spec":{"taints":[{"key":"`+corev1.TaintNodeOutOfService+`","effect":"NoExecute"}]}}`), metav1.PatchOptions{})
 	must(t, err)
