@@ -6,8 +6,6 @@ import (
 	"regexp"
 
 	"github.com/spf13/cobra"
-
-	"github.com/allod/allod/agent/ctl/store"
 )
 
 var deniedByRBAC = regexp.MustCompile(`cannot \w+ resource "([^"]*)"`)
@@ -17,7 +15,7 @@ var deniedByRBAC = regexp.MustCompile(`cannot \w+ resource "([^"]*)"`)
 func adviseRole(cmd *cobra.Command, err error) string {
 	const more = " (docs/security.md#roles-for-people).\n"
 	denied := deniedByRBAC.FindStringSubmatch(err.Error())
-	if !store.IsForbidden(err) || denied == nil { // An admission policy also answers Forbidden.
+	if denied == nil { // The text decides, because an admission policy also answers Forbidden.
 		return ""
 	}
 	if resource := denied[1]; resource == "pods/exec" || resource == "pods/log" {
@@ -27,7 +25,9 @@ func adviseRole(cmd *cobra.Command, err error) string {
 		cmd = cmd.Parent()
 	}
 	switch cmd.Name() {
-	case "status", "show", "map", "who-has", "explain", "check", "ping", "bugreport":
+	case "show", "who-has", "explain":
+		return "Ask an administrator to bind the ClusterRole allod-tenant to your account, or allod-viewer if you may read all namespaces" + more
+	case "status", "map", "check", "ping", "bugreport":
 		return "Ask an administrator to bind the ClusterRole allod-viewer to your account" + more
 	case "apply", "delete", "split", "configure", "release":
 		return "Ask an administrator to bind the ClusterRole allod-operator to your account" + more

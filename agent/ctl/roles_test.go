@@ -23,7 +23,11 @@ func TestMissingPermissionNamesTheRole(t *testing.T) {
 		err     error
 		want    string
 	}{
-		{"explain pod", ofRBAC, "allod-viewer"},
+		{"explain pod", ofRBAC, "allod-tenant"},
+		{"who-has", ofRBAC, "allod-tenant"},
+		{"show", ofRBAC, "allod-tenant"},
+		{"check", ofRBAC, "allod-viewer"},
+		{"release", fmt.Errorf("10.0.0.1 is kept: %s", ofRBAC.Error()), "allod-operator"},
 		{"ping", forbid(`User "tenant" cannot create resource "pods/exec"`), "allod-troubleshooter"},
 		{"release", ofRBAC, "allod-operator"},
 		{"release", forbid("a policy says that a block cannot be deleted"), ""},
@@ -37,7 +41,7 @@ func TestMissingPermissionNamesTheRole(t *testing.T) {
 			t.Fatal(err)
 		}
 		reportError(cmd, c.err)
-		if got := regexp.MustCompile(`allod-(viewer|operator|troubleshooter)`).FindString(said.String()); got != c.want {
+		if got := regexp.MustCompile(`allod-(tenant|viewer|operator|troubleshooter)`).FindString(said.String()); got != c.want {
 			t.Errorf("%s names the role %q, want %q: %s", c.command, got, c.want, &said)
 		}
 	}

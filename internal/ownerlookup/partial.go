@@ -15,6 +15,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/rest"
@@ -28,9 +29,10 @@ import (
 // Partial holds facts about a few owners only, which were read one by one. It avoids listing every pod to answer a
 // question about one address. Any other owner or node is Unknown. The facts do not change.
 type Partial struct {
-	cache *Cache
-	pods  map[podName]*corev1.Pod // nil: there is none
-	nodes map[string]bool         // that were read
+	cache   *Cache
+	pods    map[podName]*corev1.Pod // that were read; nil: there is none
+	nodes   map[string]*corev1.Node // likewise
+	refusal error
 
 	vms     map[vmName]vmObjects // that were read
 	vmFault error
@@ -49,60 +51,75 @@ const parallelReads = 20
 // Read reads the pods, nodes, VMs and keepers that the holders name, see gc.HoldersOf. A VM or keeper
 // that cannot be read is no error, see [Partial.VMFault] and [Partial.KeeperFault].
 func Read(ctx context.Context, cfg *rest.Config, holders []owner.Holder) (*Partial, error) {
+	s, err := ReadPermitted(ctx, cfg, holders)
+	if err != nil {
+		return nil, err
+	}
+	if s.refusal != nil {
+		return nil, s.refusal
+	}
+	return s, nil
+}
+
+// ReadPermitted is like [Read], but a pod or node that the account may not read stays Unknown, see [Partial.Refusal].
+func ReadPermitted(ctx context.Context, cfg *rest.Config, holders []owner.Holder) (*Partial, error) {
 	f, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}
-	s := &Partial{cache: f, pods: map[podName]*corev1.Pod{}, nodes: map[string]bool{}}
+	podNames, nodeNames := map[podName]bool{}, map[string]bool{}
 	for _, h := range holders {
 		if owner.IsPod(h.Type) && h.Namespace != "" && h.Pod != "" {
-			s.pods[podName{h.Namespace, h.Pod}] = nil
+			podNames[podName{h.Namespace, h.Pod}] = true
 		}
 		if h.Node != "" {
-			s.nodes[h.Node] = true
+			nodeNames[h.Node] = true
 		}
 	}
-	names, hosts := slices.Collect(maps.Keys(s.pods)), slices.Collect(maps.Keys(s.nodes))
-	pods, err := readAll(ctx, names, func(n podName) (any, error) {
-		p, err := f.server.readPod(ctx, n.namespace, n.name)
-		if p == nil {
-			return nil, err
-		}
-		return p, nil
-	})
-	if err != nil {
+	s := &Partial{cache: f}
+	readPod := func(ctx context.Context, n podName) (*corev1.Pod, error) {
+		return f.server.readPod(ctx, n.namespace, n.name)
+	}
+	if s.pods, s.refusal = readEach(ctx, podNames, skipRefusedNamespaces(readPod)); s.refusal != nil && !apierrors.IsForbidden(s.refusal) {
+		return nil, s.refusal
+	}
+	if s.nodes, err = readEach(ctx, nodeNames, f.server.readNode); err != nil && !apierrors.IsForbidden(err) {
 		return nil, err
 	}
-	nodes, err := readAll(ctx, hosts, func(name string) (any, error) {
-		n, err := f.server.readNode(ctx, name)
-		if n == nil {
-			return nil, err
-		}
-		return n, nil
-	})
-	if err != nil {
-		return nil, err
+	s.refusal = cmp.Or(s.refusal, err)
+	s.vms, s.vmFault = readEach(ctx, vmsNamedBy(holders), skipRefusedNamespaces(f.server.readVM))
+	for _, vm := range s.vms {
+		s.refusal = cmp.Or(s.refusal, vm.nodeRefusal)
 	}
-	for _, o := range pods {
-		if p, ok := o.(*corev1.Pod); ok {
-			s.pods[podName{p.Namespace, p.Name}] = p
-		}
-	}
-	s.vms, s.vmFault = readEach(ctx, vmsNamedBy(holders), f.server.readVM)
 	s.keepers, s.keeperFault = readEach(ctx, keepersNamedBy(holders), f.server.readKeeper)
-	return s, errors.Join(f.pods.Set(pods), f.nodes.Set(nodes), context.Cause(ctx))
+	return s, errors.Join(f.pods.Set(listExisting(s.pods)), f.nodes.Set(listExisting(s.nodes)), context.Cause(ctx))
 }
 
-// readAll reads the named objects side by side, and returns those that exist. Any failed read is an error.
-func readAll[N any](ctx context.Context, names []N, read func(N) (any, error)) ([]any, error) {
-	objects, errs := make([]any, len(names)), make([]error, len(names))
-	workqueue.ParallelizeUntil(ctx, parallelReads, len(names), func(i int) { objects[i], errs[i] = read(names[i]) })
-	for _, err := range append(errs, context.Cause(ctx)) {
-		if err != nil {
-			return nil, err // the other errors are most often the same
+// listExisting returns the objects that are not nil.
+func listExisting[K comparable, V any](read map[K]*V) (objects []any) {
+	for _, o := range read {
+		if o != nil {
+			objects = append(objects, o)
 		}
 	}
-	return slices.DeleteFunc(objects, func(o any) bool { return o == nil }), nil
+	return objects
+}
+
+// skipRefusedNamespaces returns a function like read that repeats the refusal of a namespace without a further call. A
+// tenant would otherwise send a request in vain for each owner of every other team.
+func skipRefusedNamespaces[N podName | vmName, V any](read func(context.Context, N) (V, error)) func(context.Context, N) (V, error) {
+	var refusals sync.Map // by namespace
+	return func(ctx context.Context, name N) (none V, _ error) {
+		namespace := podName(name).namespace
+		if refusal, wasRefused := refusals.Load(namespace); wasRefused {
+			return none, refusal.(error)
+		}
+		object, err := read(ctx, name)
+		if apierrors.IsForbidden(err) {
+			refusals.Store(namespace, err)
+		}
+		return object, err
+	}
 }
 
 // readEach reads the objects with these keys side by side. It returns those that it could read, and one of the
@@ -127,7 +144,7 @@ func readEach[K comparable, V any](ctx context.Context, keys map[K]bool, read fu
 
 // Node implements gc.OwnerLookup.
 func (s *Partial) Node(name string) owner.Presence {
-	if !s.nodes[name] {
+	if _, wasRead := s.nodes[name]; !wasRead {
 		return owner.Unknown
 	}
 	return s.cache.Node(name)
@@ -140,16 +157,26 @@ func (s *Partial) Nodes() []NodeSummary { return s.cache.Nodes() }
 func (s *Partial) Owners(of ...owner.Holder) []owner.Presence { return gc.Each(of, s.ownerPresence) }
 
 func (s *Partial) ownerPresence(h owner.Holder) owner.Presence {
+	is := s.cache.Owners(h)[0]
 	if !owner.IsPod(h.Type) {
-		return s.cache.Owners(h)[0]
+		return is
 	}
-	_, read := s.pods[podName{h.Namespace, h.Pod}]
-	lacksNode := h.Node != "" && !s.nodes[h.Node] // the node decides about a static pod
-	if !read || lacksNode {
+	// A pod that is gone from the API server may still run, and only its node tells.
+	needsNode := h.Node != "" && (is == owner.Absent || is == owner.NodeBound)
+	if !s.HasRead(h.Namespace, h.Pod) || (needsNode && s.Node(h.Node) == owner.Unknown) {
 		return owner.Unknown
 	}
-	return s.cache.Owners(h)[0]
+	return is
 }
+
+// HasRead reports whether the API server has said if a pod exists.
+func (s *Partial) HasRead(namespace, name string) bool {
+	_, wasRead := s.pods[podName{namespace, name}]
+	return wasRead
+}
+
+// Refusal returns why the account could not read one of the pods or nodes, or nil.
+func (s *Partial) Refusal() error { return s.refusal }
 
 // SetKinds sets [Cache.Kinds].
 func (s *Partial) SetKinds(kinds map[ipam.OwnerKind]Kind) { s.cache.Kinds = kinds }
@@ -157,7 +184,7 @@ func (s *Partial) SetKinds(kinds map[ipam.OwnerKind]Kind) { s.cache.Kinds = kind
 // Live returns the live side of s. What only a pod's status tells is remembered from s.
 func (s *Partial) Live() *Live { return s.cache.Live() }
 
-// Pod returns a pod as it was read; nil if there is none, or nobody asked for it. It must
+// Pod returns a pod as it was read; nil if there is none, or it was not read. It must
 // not be changed.
 func (s *Partial) Pod(namespace, name string) *corev1.Pod { return s.pods[podName{namespace, name}] }
 

@@ -125,7 +125,8 @@ func (c *Cache) ReadStuckPods(ctx context.Context, holders []owner.Holder) (err 
 
 // ReadStuckPods is like [Cache.ReadStuckPods], for holders that were given to Read.
 func (s *Partial) ReadStuckPods(ctx context.Context, holders []owner.Holder) error {
-	return s.cache.ReadStuckPods(ctx, holders)
+	isUnread := func(h owner.Holder) bool { return !s.HasRead(h.Namespace, h.Pod) }
+	return s.cache.ReadStuckPods(ctx, slices.DeleteFunc(slices.Clone(holders), isUnread))
 }
 
 // StuckPods implements gc.SandboxLookup.

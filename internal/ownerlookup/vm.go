@@ -3,6 +3,7 @@
 package ownerlookup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -114,7 +115,7 @@ func (l *Live) VM(ctx context.Context, o block.Owner) (owner.VM, error) {
 		return owner.VM{}, errors.New("no VM is recorded")
 	}
 	m, err := l.cache.server.readVM(ctx, vmNameOf(o))
-	if err != nil {
+	if err = cmp.Or(err, m.nodeRefusal); err != nil {
 		return owner.VM{}, err
 	}
 	vm := m.vmi.describeVM(o, m.vmUID)
@@ -136,7 +137,8 @@ func vmsNamedBy(holders []owner.Holder) map[vmName]bool {
 // VM implements gc.VMLookup.
 func (s *Partial) VM(o block.Owner) owner.VM {
 	m, read := s.vms[vmNameOf(o)]
-	if !read {
+	mayHaveGivenUp := m.nodeRefusal != nil && !o.HasPod() // a guest that runs without an address may lose it
+	if !read || mayHaveGivenUp {
 		return owner.VM{}
 	}
 	return m.vmi.describeVM(o, m.vmUID)

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -97,11 +98,13 @@ type vmObjects struct {
 	vmUID    string
 	vmi      instance
 	reported []netip.Addr // by the running launcher
+	// nodeRefusal says why it is unknown whether the guest runs: its launcher seems to, but the account may not read the node.
+	nodeRefusal error
 }
 
 // readVM reads a VirtualMachine and then its instance. In this order no instance is missed,
 // because a VirtualMachine that is gone starts none. A missing object is no error. The instance counts as
-// running only if its launcher pod runs.
+// running only if its launcher pod runs, on a Ready node.
 func (s *server) readVM(ctx context.Context, n vmName) (vmObjects, error) {
 	var found vmObjects
 	vm, err := s.meta.Resource(VMResource).Namespace(n.namespace).Get(ctx, n.name, metav1.GetOptions{})
@@ -121,23 +124,26 @@ func (s *server) readVM(ctx context.Context, n vmName) (vmObjects, error) {
 	if !found.vmi.Running {
 		return found, nil
 	}
+	// The phase of the instance is no proof: while KubeVirt is down, it stays Running after the guest has shut down.
+	found.vmi.Running = false
+	node, nodeErr := s.readNode(ctx, found.vmi.node)
+	if !apierrors.IsForbidden(nodeErr) && (node == nil || nodePresence(node) != owner.Present) {
+		return found, nodeErr
+	}
 	launchers, err := s.listRunningLaunchers(ctx, n.namespace, found.vmi)
-	found.vmi.Running = len(launchers) > 0
+	if len(launchers) == 0 {
+		return found, err
+	}
+	found.vmi.Running, found.nodeRefusal = nodeErr == nil, nodeErr
 	for _, p := range launchers {
 		found.reported = append(found.reported, p.addrs()...)
 		found.vmi.run.LacksNetwork = found.vmi.run.LacksNetwork || p.lacksNetwork
 	}
-	return found, err
+	return found, nil
 }
 
-// listRunningLaunchers returns the launcher pods of an instance that run on the instance's node, if the node
-// is Ready. The phase of the instance is no proof: while KubeVirt is down, it stays Running after
-// the guest has shut down.
-func (s *server) listRunningLaunchers(ctx context.Context, namespace string, i instance) (launchers []pod, err error) {
-	n, err := s.readNode(ctx, i.node)
-	if n == nil || nodePresence(n) != owner.Present {
-		return nil, err
-	}
+// listRunningLaunchers returns the launcher pods of an instance that run on the instance's node.
+func (s *server) listRunningLaunchers(ctx context.Context, namespace string, i instance) (launchers []pod, _ error) {
 	var list corev1.PodList
 	if err := s.core.Get().Namespace(namespace).Resource(pods).Param("labelSelector", guest.InstanceLabel+"="+i.UID).Do(ctx).Into(&list); err != nil {
 		return nil, fmt.Errorf("list the launcher pods in %s: %w", namespace, kubewatch.Advised(err, "the verb list on "+pods))

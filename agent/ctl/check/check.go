@@ -187,6 +187,9 @@ func writeReport(w io.Writer, r view.Report, program problem.Program) {
 	}
 	if r.Unknown != "" {
 		fmt.Fprintf(w, "Not checked: whether the owners of the IPs exist (%s)\n", plaintext.Line(r.Unknown))
+		if r.Unknown != owners.EmbeddedKnowsNoPods {
+			fmt.Fprintln(w, "That needs the ClusterRole allod-viewer (docs/security.md#roles-for-people).")
+		}
 	}
 	if r.Unseen != "" {
 		fmt.Fprintf(w, "Not checked: the interfaces of some containers (%s)\n", plaintext.Line(r.Unseen))

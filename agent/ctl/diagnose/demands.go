@@ -26,6 +26,9 @@ type demand struct {
 
 // listDemands returns the demands of all nodes that have a current report and use Allod for their pods.
 func (f HealthFacts) listDemands() (demands []demand) {
+	if f.nodes.err != nil { // Their labels decide.
+		return nil
+	}
 	pools := f.snapshot.value.AllPools()
 	for _, n := range f.nodes.value {
 		if report := f.currentReport(n); report != nil {

@@ -49,10 +49,13 @@ const (
 type HealthFacts struct {
 	program problem.Program
 
-	scope      scope
-	storeName  string
-	now        time.Time
-	isEmbedded bool
+	scope scope
+	// onlyNamespace is set for a tenant, who can read the pods and Events of this namespace alone. The nodes are then those
+	// that have a report, and have only their names if nodes.err is set.
+	onlyNamespace string
+	storeName     string
+	now           time.Time
+	isEmbedded    bool
 	// unreachable is the reason why the store did not answer at all. No other fact is read then.
 	unreachable error
 	snapshot    source[snapshot.Snapshot]
@@ -132,10 +135,11 @@ func (f HealthFacts) isGone(name string) bool {
 	return !exists && f.nodes.err == nil && f.scope != oneNode
 }
 
-// currentReport returns the report of a node, or nil if it has none that can be trusted.
+// currentReport returns the report of a node, or nil if it has none that can be trusted. A tenant cannot see the
+// agents, and gets the last report.
 func (f HealthFacts) currentReport(n nodeFacts) *v1alpha1.NodeReport {
 	report := f.reports.value[n.name]
-	if n.isDown || !f.agents.value[n.name].Wrote(report) {
+	if n.isDown || (f.onlyNamespace == "" && !f.agents.value[n.name].Wrote(report)) {
 		return nil
 	}
 	return report

@@ -130,9 +130,11 @@ func (f HealthFacts) explainFailure(pod pendingPod) Finding {
 		found.Evidence = f.suggestDefinitions(definition[1])
 	case plugin != nil && name != "":
 		found.Reason, found.Cause = "PluginNotFound", fmt.Sprintf("Network %s calls the plugin %q, which node %s does not have in: %s.", name, plugin[1], pod.node, plugin[2])
-		if _, hasAgent := f.agents.value[pod.node]; plugin[1] == podnetwork.OwnType && !hasAgent {
+		switch _, hasAgent := f.agents.value[pod.node]; {
+		case plugin[1] != podnetwork.OwnType || f.agents.err != nil:
+		case !hasAgent:
 			found.Next, found.Lead, found.Command = "The agent installs it, and this node has none.", "To see why:", explainNodeCommand(pod.node)
-		} else if plugin[1] == podnetwork.OwnType {
+		default:
 			found.Next = "Set the chart value agent.cniBinDir to one of these directories. If it is set, delete the node's agent pod, which installs the plugin again."
 		}
 	case missingLink.MatchString(e.Cause):

@@ -84,18 +84,18 @@ func (f *HealthFacts) readVMs(ctx context.Context, c *store.Cluster, services []
 			wanted = append(wanted, l.vm)
 		}
 	}
-	f.instances = sourceOf(readInstances(ctx, c, wanted))
+	f.instances = sourceOf(readInstances(ctx, c, f.onlyNamespace, wanted))
 	if len(f.vmServices.value) > 0 {
 		f.vmServices.err = f.instances.err
 	}
 }
 
 // readInstances returns at least the instances of the wanted VMs, by UID. One list is cheaper than a request for each VM.
-func readInstances(ctx context.Context, c *store.Cluster, wanted []owners.VMName) (map[string]instance, error) {
+// They are all in the namespace, unless that is "".
+func readInstances(ctx context.Context, c *store.Cluster, namespace string, wanted []owners.VMName) (map[string]instance, error) {
 	if len(wanted) == 0 {
 		return nil, nil
 	}
-	var namespace string
 	var options metav1.ListOptions
 	if len(slices.Compact(wanted)) == 1 {
 		namespace, options.FieldSelector = wanted[0].Namespace, fields.OneTermEqualSelector(metav1.ObjectNameField, wanted[0].Name).String()

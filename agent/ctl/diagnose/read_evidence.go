@@ -25,13 +25,14 @@ func (f *HealthFacts) readEvidence(ctx context.Context, core coreclient.CoreV1In
 		firstOf[why] = cmp.Or(firstOf[why], n.name)
 	}
 	hasRemovedNodes := slices.ContainsFunc(f.tunnels.value.Problems, func(p tunnels.Problem) bool { return p.Code == tunnels.NodeMissing })
-	if f.agents.err == nil && (len(f.pods.value) > 0 || firstOf[missing]+firstOf[unready] != "" || hasRemovedNodes) {
+	mayLackAgents := f.agents.err == nil && (firstOf[missing]+firstOf[unready] != "" || hasRemovedNodes)
+	if len(f.pods.value) > 0 || mayLackAgents {
 		// These are the most frequent Events that say nothing here.
 		selector := "reason!=Scheduled,reason!=FailedScheduling,reason!=Created,reason!=Started,reason!=Unhealthy"
 		if firstOf[missing] == "" {
 			selector += ",reason!=Killing"
 		}
-		err := kubewatch.ForEach(ctx, core.Events(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: selector}, f.newEventReader())
+		err := kubewatch.ForEach(ctx, core.Events(f.onlyNamespace).List, metav1.ListOptions{FieldSelector: selector}, f.newEventReader())
 		if len(f.pods.value) > 0 { // The other findings do without their Events.
 			f.pods.err = err
 		}

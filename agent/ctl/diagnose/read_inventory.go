@@ -161,14 +161,23 @@ func (f *HealthFacts) takeInventory(in *inventory, errNodes, errPods error) {
 	if f.nodes.err = errNodes; errNodes == nil {
 		f.nodes.value = sortedValues(in.nodes)
 	}
-	f.agents.err, f.collectorPods.err, f.pods.err = errPods, errPods, errPods
+	f.agents.err, f.collectorPods.err = errPods, errPods
+	if errPods != nil && f.onlyNamespace == "" {
+		f.pods.err = errPods
+		return
+	}
+	f.foreignPods, f.pods.value, f.runningPods, f.launchers = sortedValues(in.foreign), sortedValues(in.pending), in.running, in.launchers
+	slices.SortStableFunc(f.pods.value, func(a, b pendingPod) int { return a.since.Compare(b.since) })
 	if errPods != nil {
+		if errNodes != nil {
+			for _, name := range slices.Sorted(maps.Keys(f.reports.value)) {
+				f.nodes.value = append(f.nodes.value, nodeFacts{name: name})
+			}
+		}
 		return
 	}
 	f.agents = sourceOf(agents.Choose(sortedValues(in.agents)))
-	f.collectorPods.value, f.foreignPods, f.pods.value = sortedValues(in.collectors), sortedValues(in.foreign), sortedValues(in.pending)
-	slices.SortStableFunc(f.pods.value, func(a, b pendingPod) int { return a.since.Compare(b.since) })
-	f.runningPods, f.launchers, f.multusPods = in.running, in.launchers, in.multus
+	f.collectorPods.value, f.multusPods = sortedValues(in.collectors), in.multus
 	f.cluster = preflight.ClusterFacts{Nodes: sortedValues(in.tellingNodes), Pods: sortedValues(in.tellingPods)}
 	f.proxyPods, f.enforcerSince, f.announcers = in.proxies, in.enforcerSince, slices.Sorted(maps.Keys(in.announcers))
 }

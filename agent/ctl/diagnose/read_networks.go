@@ -101,9 +101,37 @@ func (f HealthFacts) hasSignsOfMultus() bool {
 }
 
 func (f *HealthFacts) readDefinitions(ctx context.Context, c *store.Cluster) {
-	if f.hasSignsOfMultus() {
+	switch {
+	case f.onlyNamespace != "":
+		f.definitions = sourceOf(f.readDefinitionsOfPods(ctx, c))
+	case f.hasSignsOfMultus():
 		f.definitions = sourceOf(podnetwork.ListDefinitions(ctx, c.API.Dynamic))
 	}
+}
+
+// readDefinitionsOfPods reads the networks that the pods ask for one by one, because a tenant may not list them all. With an
+// error it returns those that it could read.
+func (f HealthFacts) readDefinitionsOfPods(ctx context.Context, c *store.Cluster) (_ map[string]podnetwork.Network, fault error) {
+	var asked []multus.Network
+	for _, pod := range f.runningPods {
+		asked = append(asked, pod.networks...)
+	}
+	for _, pod := range f.pods.value {
+		asked = append(asked, pod.networks...)
+	}
+	definitions, wasRead := map[string]podnetwork.Network{}, map[string]bool{}
+	for _, n := range asked {
+		if wasRead[n.Definition()] {
+			continue
+		}
+		wasRead[n.Definition()] = true
+		config, err := c.Reader.NetworkConfig(ctx, n)
+		if config != "" {
+			definitions[n.Definition()] = podnetwork.ParseDefinition(config, n.Name)
+		}
+		fault = cmp.Or(fault, err)
+	}
+	return definitions, fault
 }
 
 // readNewerPools reads the pools again if a network seems to have none. The definitions are read long after the pools, so a

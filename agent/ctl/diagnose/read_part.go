@@ -57,6 +57,14 @@ func (r *partReader) readPods(ctx context.Context, options metav1.ListOptions) {
 	r.errPods = cmp.Or(r.errPods, kubewatch.Advised(err, "the verb list on pods"))
 }
 
+// readAsTenant reads the pods of the command's namespace on a node, for an account that may not list all pods.
+func (r *partReader) readAsTenant(ctx context.Context, node string) {
+	pods := r.cluster.API.Core.Pods(r.cluster.Namespace)
+	if err := kubewatch.ForEach(ctx, pods.List, metav1.ListOptions{FieldSelector: ofNode(node)}, r.seen.addPod); err == nil {
+		r.onlyNamespace = r.cluster.Namespace
+	}
+}
+
 // readAllNodes reads all Nodes with their agents and reports.
 func (r *partReader) readAllNodes(ctx context.Context) {
 	r.scope = allNodes
@@ -155,7 +163,9 @@ func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, name s
 		}
 	}
 	r.hasPolicies = sourceOf(readHasPolicies(ctx, c))
-	if r.dependsOnOthers(name) {
+	if store.IsForbidden(r.errPods) {
+		r.readAsTenant(ctx, name)
+	} else if r.dependsOnOthers(name) {
 		r.setTunnels(tunnels.Read(ctx, c, s, output.NewProgress(io.Discard)))
 		r.readAllNodes(ctx)
 		r.readPods(ctx, metav1.ListOptions{FieldSelector: "status.phase=Pending,spec.nodeName!=" + fields.EscapeValue(name)})

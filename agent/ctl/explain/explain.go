@@ -94,6 +94,9 @@ type document interface{ writeTo(page) }
 
 // explainTarget adds the records that the explanation needs to part, and returns the explanation.
 func explainTarget(ctx context.Context, st store.Store, part *store.Part, t target, program problem.Program) (document, error) {
+	if c, isCluster := st.Cluster(); isCluster {
+		c.Namespace = t.namespace // A tenant can read the pods only there.
+	}
 	switch t.kind {
 	case kindPod:
 		return explainPod(ctx, st, part, t.namespace, t.name, program)

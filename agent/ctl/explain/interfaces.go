@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
@@ -27,11 +28,12 @@ import (
 
 // interfaceCase is an interface that has addresses.
 type interfaceCase struct {
-	places    []snapshot.Place
-	isAssumed bool // the configuration of its network is unknown
-	request   podrequest.Request
-	refusal   string    // why its ADD would fail; request then has only what the plugin sends
-	skipped   []Finding // the annotations of the namespace that come to nothing
+	places     []snapshot.Place
+	isAssumed  bool   // the configuration of its network is unknown
+	whyUnknown string // what the account may not read, although it decides on the next start; request then rests on an assumption
+	request    podrequest.Request
+	refusal    string    // why its ADD would fail; request then has only what the plugin sends
+	skipped    []Finding // the annotations of the namespace that come to nothing
 }
 
 // readInterfaces returns the interfaces that have the places, in order. unread has a finding for what could not be read.
@@ -45,13 +47,16 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 	if len(byName) == 0 {
 		return nil, nil
 	}
-	configured := k.readConfigurations(ctx, live)
+	configured, errNetworks := k.readConfigurations(ctx, live)
 	known := knownFacts{LiveReader: live, k: k}
 	for a, places := range byName {
 		i := interfaceCase{places: places}
 		i.request.Sent, i.isAssumed = k.findConfiguration(configured, a, places)
 		if i.isAssumed && block.IsRebuilt(places[0].Slot) {
 			continue // A record from the pod's status may have the IP of another plugin.
+		}
+		if i.isAssumed && store.IsForbidden(errNetworks) {
+			i.whyUnknown = "this account may not read the NetworkAttachmentDefinitions of its networks"
 		}
 		known.servesFirst = known.servesFirst || a.IfName == vmipam.FirstInterface
 		all = append(all, i)
@@ -76,26 +81,41 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 			unread = append(unread, cannotTell("what interface "+sent.IfName+" asks for", err))
 			continue
 		}
-		i.skipped = explainSkippedLANs(i.request, configured)
+		if k.lacksLabelsFor(i) {
+			i.whyUnknown = "this account may not read the labels of node " + k.node.Name + ", by which a pool selects"
+		}
+		if errNetworks == nil {
+			i.skipped = explainSkippedLANs(i.request, configured)
+		}
 		read = append(read, i)
 	}
 	return read, unread
 }
 
-// readConfigurations returns the requests of those networks of the pod whose configuration is known.
-func (k requestCase) readConfigurations(ctx context.Context, live podrequest.LiveReader) []agentapi.AddRequest {
+// lacksLabelsFor reports whether the next start of an interface depends on labels of its node that could not be read.
+func (k requestCase) lacksLabelsFor(i interfaceCase) bool {
+	addrs := i.request.ListFixed()
+	for _, at := range i.places {
+		addrs = append(addrs, at.Addr)
+	}
+	needsLabels := func(p pool.Pool) bool { return hasNodeSelector(p) && slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) }
+	return k.node.Name != "" && k.node.Labels == nil && slices.ContainsFunc(k.s.In(i.request.Sent.AddressSpace).Pools, needsLabels)
+}
+
+// readConfigurations returns the requests of those networks of the pod whose configuration is known, also with an error.
+func (k requestCase) readConfigurations(ctx context.Context, live podrequest.LiveReader) ([]agentapi.AddRequest, error) {
 	networks := slices.Clone(k.pod.Networks)
 	for _, first := range k.pod.FirstNetwork {
 		first.Interface = vmipam.FirstInterface
 		networks = append(networks, first)
 	}
-	requests, _ := podrequest.ReadNetworks(ctx, live, kube.Meta{Networks: networks}) // findConfiguration assumes what is missing
+	requests, err := podrequest.ReadNetworks(ctx, live, kube.Meta{Networks: networks}) // findConfiguration assumes what is missing
 	if len(k.pod.FirstNetwork) == 0 && k.eth0.isServed && k.eth0.Assumed == "" {
 		r := k.eth0.request
 		r.IfName = vmipam.FirstInterface
 		requests = append(requests, r)
 	}
-	return requests
+	return requests, err
 }
 
 // findConfiguration returns what the plugin sends for an interface. If that is unknown, it assumes that the network names
@@ -128,7 +148,7 @@ func (k requestCase) findConfiguration(configured []agentapi.AddRequest, a agent
 func listNetworkRows(interfaces []interfaceCase) (rows []NetworkRow) {
 	for _, i := range interfaces {
 		row := NetworkRow{Interface: i.request.Sent.IfName, Network: i.request.Sent.Network, Asks: i.request.DescribeAnnotations()}
-		if i.refusal != "" {
+		if i.refusal != "" && i.whyUnknown == "" {
 			row.Asks = []string{i.refusal}
 		} else {
 			row.isAssumed = i.isAssumed

@@ -42,6 +42,11 @@ func (k requestCase) explainNextStart(interfaces []interfaceCase) (all findings,
 	afterRestart = survives
 	for _, i := range interfaces {
 		all.addAll(i.skipped...)
+		if i.whyUnknown != "" {
+			all.addAll(k.explainUnknownStart(i)...)
+			afterRestart.lowerTo(survivalUnknown)
+			continue
+		}
 		if i.refusal != "" {
 			all.add("the next start will fail: "+i.refusal, "")
 			afterRestart = survivesNot
@@ -65,18 +70,46 @@ func (k requestCase) explainNextStart(interfaces []interfaceCase) (all findings,
 	return all, afterRestart
 }
 
+// explainUnknownStart compares the addresses of an interface with the MAC reservations, and predicts nothing.
+func (k requestCase) explainUnknownStart(i interfaceCase) (all findings) {
+	ifName := i.request.Sent.IfName
+	for _, at := range i.places {
+		if f := k.explainMAC(ifName, at); f.What != "" {
+			all.addAll(f)
+		}
+		mac, isFixed := k.findMAC(ifName)
+		entries := k.listEntriesBeside(at, mac)
+		if isFixed && len(entries) > 0 && !isAmongEntries(at.Addr, entries) {
+			all.add(compareWithEntry(ifName, at.Addr, entries[0]), "")
+		}
+	}
+	all.add("what interface "+ifName+" gets at its next start is unknown, because "+i.whyUnknown, "")
+	return all
+}
+
+// listEntriesBeside returns the reserved IPs of a MAC address that have the address space and the family of at.
+func (k requestCase) listEntriesBeside(at snapshot.Place, mac string) []pool.MACEntry {
+	entries := pool.ListEntriesOfMAC(k.s.In(at.AddressSpace).Reservations, mac)
+	return slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return e.Addr.Is4() != at.Addr.Is4() })
+}
+
+func isAmongEntries(addr netip.Addr, entries []pool.MACEntry) bool {
+	return slices.ContainsFunc(entries, func(e pool.MACEntry) bool { return e.Addr == addr })
+}
+
+func compareWithEntry(ifName string, addr netip.Addr, e pool.MACEntry) string {
+	return fmt.Sprintf("interface %s has %s, and not %s, which IPReservation %s reserves for its MAC address %s", ifName, addr, e.Addr, e.Reservation, e.MAC)
+}
+
 // explainReservation compares an address with the MAC reservation of its interface, whose next start gets the IP next. It
 // returns the zero value if they agree.
 func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place, next choice.IP) Finding {
 	if obstacle := k.findObstacle(r, next); obstacle != "" {
 		return Finding{What: "the next start will fail: " + obstacle}
 	}
-	entries := pool.ListEntriesOfMAC(k.s.In(at.AddressSpace).Reservations, r.MAC)
-	entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return e.Addr.Is4() != at.Addr.Is4() })
-	compare := func(e pool.MACEntry) string {
-		return fmt.Sprintf("interface %s has %s, and not %s, which IPReservation %s reserves for its MAC address %s", r.Sent.IfName, at.Addr, e.Addr, e.Reservation, e.MAC)
-	}
-	isListed := slices.ContainsFunc(entries, func(e pool.MACEntry) bool { return e.Addr == at.Addr })
+	entries := k.listEntriesBeside(at, r.MAC)
+	compare := func(e pool.MACEntry) string { return compareWithEntry(r.Sent.IfName, at.Addr, e) }
+	isListed := isAmongEntries(at.Addr, entries)
 
 	if next.Source == choice.Reserved && next.Addr != at.Addr {
 		what := compare(entries[slices.IndexFunc(entries, func(e pool.MACEntry) bool { return e.Addr == next.Addr })])

@@ -4,6 +4,7 @@ package explain
 
 import (
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,6 +54,24 @@ func (h nodeHealth) list(matches func(diagnose.Finding) bool) []Finding {
 
 // unknowns returns a finding for each source that could not be read.
 func (h nodeHealth) unknowns() []Finding { return fromDiagnosis(h.unread, problem.Command{}, nil) }
+
+// summarizeUnknowns is like unknowns, but has one finding for all missing permissions. A tenant always lacks several.
+func (h nodeHealth) summarizeUnknowns() []Finding {
+	all := fromDiagnosis(h.unread, problem.Command{}, func(f diagnose.Finding) bool { return f.Refused == "" })
+	var refused []string
+	for _, f := range h.unread {
+		if f.Refused != "" {
+			refused = append(refused, f.Refused)
+		}
+	}
+	if len(refused) == 0 {
+		return all
+	}
+	return append(all, Finding{
+		What:   "other faults are unknown, and the node's report may be outdated, because this account may not read " + strings.Join(refused, ", or "),
+		Action: "An account with the ClusterRole allod-viewer sees more.", Code: "PermissionMissing", State: diagnose.Unknown,
+	})
+}
 
 // startObstacles returns the findings that keep new pods on the node from getting an IP, whatever the pools have.
 func (h nodeHealth) startObstacles() []Finding {

@@ -73,6 +73,7 @@ type podCase struct {
 	failure            []Finding // the last failed ADD, if its cause is known
 	warning            []Finding // the pod's last Event of that type, unless it is a refusal by Allod
 	isWarningOfSandbox bool      // that Event is the last failure of a sandbox
+	isRehearsalRefused bool      // the account may not read all that the ADD reads
 	withheld           []Finding // the withheld addresses that the pod waits for
 	unread             []Finding // what could not be read
 }
@@ -101,7 +102,7 @@ func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace
 		e.Findings.add(j.Collector.Note, "")
 	}
 	pods, arePodsKnown := k.lookup.Partial()
-	if !arePodsKnown {
+	if !arePodsKnown || !pods.HasRead(namespace, name) {
 		k.concludeFromRecords(e)
 		return e, nil
 	}
@@ -201,7 +202,7 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 		return err
 	}
 	e.CNI = &k.network.CNIRow
-	k.unread = append(k.unread, k.health.unknowns()...)
+	k.unread = append(k.unread, k.health.summarizeUnknowns()...)
 
 	live := c.Reader
 	err = explainAnnotations(ctx, c, part, live, *k, e)
@@ -214,13 +215,14 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 			k.add, err = completeRehearsal(ctx, c, live, part, *k, e.Pod)
 			e.WouldGet = k.add.listOffered()
 			if len(k.add.request.LeftToLANs) > 0 {
-				networks, _ := podrequest.ReadNetworks(ctx, live, k.add.request.Meta) // Multus reports a network that cannot be read.
-				e.Findings.addAll(explainSkippedLANs(k.add.request, networks)...)
+				if networks, err := podrequest.ReadNetworks(ctx, live, k.add.request.Meta); err == nil {
+					e.Findings.addAll(explainSkippedLANs(k.add.request, networks)...)
+				}
 			}
 		}
 	}
 	if store.IsForbidden(err) {
-		k.unread = append(k.unread, cannotTell("what the pod would get", err))
+		k.unread, k.isRehearsalRefused = append(k.unread, cannotTell("what the pod would get", err)), true
 		return nil
 	}
 	if err != nil {

@@ -28,7 +28,7 @@ import (
 
 // concludeFromRecords sets the result for a pod that cannot be looked up: on a single host, or without permission.
 func (k podCase) concludeFromRecords(e *Explanation) {
-	e.Findings.add("whether the pod exists is unknown: "+k.lookup.Unknown, "")
+	e.Findings.add("whether the pod exists is unknown: "+k.lookup.WhyIncomplete(), "")
 	allocated := k.allocated()
 	if len(allocated) > 0 {
 		e.setResult("has "+describeIPs(allocated)+" in Allod's records", Finding{})
@@ -273,6 +273,9 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.Part == diagnose.Network && f.IsProblem() && len(f.Pods) == 0 })...)
 	if len(causes) == 0 || !k.isWarningOfSandbox {
 		causes = append(causes, k.warning...)
+	}
+	if len(causes) == 0 && k.isRehearsalRefused { // Only the Event tells.
+		causes = k.explainRecentEvent(e.Event)
 	}
 	if len(causes) > 0 {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has no IP address: ", causes)

@@ -64,6 +64,9 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, live podrequest.LiveRead
 	}
 	labels, _ := attacher.Pods.NodeLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
 	space := serve.Space{Name: sent.AddressSpace, Self: pool.Node{Name: pod.Node}, IPAM: lib, ReadLabels: attacher.Pods.NodeLabels}
+	if !slices.ContainsFunc(s.In(sent.AddressSpace).Pools, hasNodeSelector) { // A tenant may not read the labels.
+		space.ReadLabels = nil
+	}
 	outcome, err := space.Allocate(ctx, podattach.Pod{Attacher: attacher, Request: request}, serve.Terms{})
 	if store.IsForbidden(err) {
 		return addResult{}, err
@@ -71,6 +74,8 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, live podrequest.LiveRead
 	requests := poolRequests(s, request.Request, pool.Node{Name: pod.Node, Labels: labels})
 	return addResult{request: request, requests: requests, assigned: outcome.Assigned, err: err}, nil
 }
+
+func hasNodeSelector(p pool.Pool) bool { return p.Spec.NodeSelector != "" }
 
 // requestOfPod returns the request that the plugin would send for the eth0 of a pod.
 func requestOfPod(n podNetwork, pod view.PodRow) agentapi.AddRequest {

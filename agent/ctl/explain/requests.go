@@ -29,7 +29,7 @@ type requestCase struct {
 	ns, pod kube.Meta
 
 	// readInterfaces needs the other fields too.
-	node pool.Node       // without a name for a stopped VM
+	node pool.Node       // without a name for a stopped VM, and without labels if the account may not read them
 	eth0 podNetwork      // of the node
 	vmi  vmipam.Instance // zero unless it has been read
 

@@ -101,8 +101,11 @@ func (k requestCase) addSource(row *view.HolderRow, interfaces []interfaceCase) 
 	for _, i := range interfaces {
 		for _, at := range i.places {
 			if isRowOf(*row, at) {
-				row.Source = k.findSource(i, at)
-				row.SourceDetails = describeSource(row.Source, i.request)
+				// An annotation or a MAC reservation that names the IP is a fact. Any other source is a prediction.
+				source := k.findSource(i, at)
+				if i.whyUnknown == "" || source == choice.Named || source == choice.Reserved || source == choice.Guest {
+					row.Source, row.SourceDetails = source, describeSource(source, i.request)
+				}
 				k.addMAC(row, i.request.Sent.IfName, at)
 			}
 		}

@@ -87,7 +87,9 @@ func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Expla
 		}
 		claim, err := c.Reader.Claims.Get(ctx, claimOwner.Namespace, name)
 		switch {
-		case err != nil:
+		case store.IsForbidden(err) && len(inUse) == 0:
+			e.Findings.addAll(cannotTell("what interface "+ifName+" gets from "+claimOwner.KeeperName(), err))
+		case err != nil && !store.IsForbidden(err):
 			e.Findings.add("interface "+ifName+" gets no IP address: "+err.Error(), "")
 		case len(inUse) > 0:
 			e.Findings.add(fmt.Sprintf("interface %s is waiting for %s, which pod %s is using", ifName, claimOwner.KeeperName(), inUse[0].Slot.Active.PodName()), "Give each pod a claim of its own.")

@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/internal/ownerlookup"
@@ -67,16 +68,19 @@ type vmCase struct {
 	owners.VMName
 	s snapshot.Snapshot
 	owners.Judgement
-	unknown string // why the other fields could not all be read
+	unknown       string // why the VM could not be read
+	whyIncomplete string // why some of its pods or IPAMClaims could not
+	refusal       error  // see owners.Lookup.Refusal
 
-	vmUID    string // "" if no VirtualMachine has the name
-	spec     vmSpec
-	vmi      vmipam.Instance // zero if no instance has the name
-	launcher *corev1.Pod     // the pod that has the VM's addresses, or nil
-	faults   []audit.Finding // of check, about the VM's addresses
-	nodes    []pool.Node
-	network  tunnels.TunnelFacts
-	eth0     podNetwork // of the launcher's node, or of any node; read only if the VM has an IP on eth0
+	vmUID           string // "" if no VirtualMachine has the name
+	spec            vmSpec
+	vmi             vmipam.Instance // zero if no instance has the name
+	launcher        *corev1.Pod     // the pod that has the VM's addresses, or nil
+	faults          []audit.Finding // of check, about the VM's addresses
+	nodes           []pool.Node     // only otherNode if areNodesRefused
+	areNodesRefused bool
+	network         tunnels.TunnelFacts
+	eth0            podNetwork // of the launcher's node, or of any node; read only if the VM has an IP on eth0
 
 	ofLauncher Finding   // the result of "explain pod" for a launcher without addresses, or zero
 	ofTargets  []Finding // why the targets of migrations do not start
@@ -214,6 +218,13 @@ func (v vmCase) buildExplanation() *VMExplanation {
 		v.explainMissingMACs(e, own)
 	}
 	e.Findings.addFaults(audit.WithCollector(v.faults, v.Collector.Presence, v.Policy.Grace), v.Program)
+	if v.whyIncomplete != "" {
+		e.Findings.add("the state of some pods or IPAMClaims of the VM is unknown: "+v.whyIncomplete, "")
+	}
+	if v.refusal != nil {
+		e.Findings.add("faults of the VM's node, and other users of its IPs, are unknown, because this account may not read all nodes and pods",
+			"An account with the ClusterRole allod-viewer sees more.")
+	}
 	if v.Collector.Note != "" {
 		e.Findings.add(v.Collector.Note, "")
 	}
@@ -307,12 +318,16 @@ func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCa
 	if err != nil {
 		return err
 	}
-	v.unknown = o.WhyIncomplete()
-	if v.unknown != "" {
+	if err := o.VMFault(); err != nil {
+		v.unknown = output.OneLine(err)
 		return nil
 	}
+	v.whyIncomplete, v.refusal = o.WhyIncomplete(), o.Refusal
 	v.Judgement = owners.Judge(v.s, o, v.Program).WithCollector(ctx, c, places)
-	i := slices.IndexFunc(places, func(at snapshot.Place) bool { return at.Slot.Active.HasPod() && !v.IsPodGone(at.Slot.Active) })
+	i := slices.IndexFunc(places, func(at snapshot.Place) bool {
+		is := v.PresenceOfPod(at.Slot.Active)
+		return is != owner.Absent && is != owner.Unknown
+	})
 	if pods, areKnown := o.Partial(); areKnown && i >= 0 {
 		v.launcher = pods.Pod(places[i].Slot.Active.Namespace, places[i].Slot.Active.Pod)
 	}
@@ -350,6 +365,10 @@ func readPodNetwork(ctx context.Context, c *store.Cluster, v *vmCase, places []s
 	node := v.nodes[0].Name // A stopped VM may start anywhere.
 	if v.launcher != nil {
 		node = v.launcher.Spec.NodeName
+	} else if v.areNodesRefused {
+		if reports, _ := agents.Reports(ctx, c); len(reports) > 0 {
+			node = slices.Min(slices.Collect(maps.Keys(reports)))
+		}
 	}
 	report, _ := agents.Report(ctx, c, node) // Without a report, networkOf assumes the default configuration.
 	v.eth0 = networkOf(v.s, node, report, "the node has no report")
@@ -359,9 +378,16 @@ func isOfEth0(at snapshot.Place) bool {
 	return cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) == vmipam.FirstInterface
 }
 
+// otherNode stands for all nodes if the account may not list them. No selector matches it and it has no block, so an IP
+// that can move there can move anywhere.
+var otherNode = pool.Node{Name: "(another)"}
+
 // readNodesAndTunnels sets v.nodes and v.network.
 func readNodesAndTunnels(ctx context.Context, c *store.Cluster, v *vmCase, places []snapshot.Place) (err error) {
-	if v.nodes, err = listLabelledNodes(ctx, c); err != nil {
+	v.nodes, err = listLabelledNodes(ctx, c)
+	if v.areNodesRefused = store.IsForbidden(err); v.areNodesRefused {
+		v.nodes = []pool.Node{otherNode}
+	} else if err != nil {
 		return c.Diagnose(err)
 	}
 	v.network, err = tunnels.ReadRoutes(ctx, c, v.s, places)

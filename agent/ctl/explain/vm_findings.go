@@ -29,14 +29,15 @@ import (
 type survival string
 
 const (
-	survives       survival = "yes"
-	survivesOnSome survival = "on some nodes"
-	survivesNot    survival = "no"
+	survives        survival = "yes"
+	survivesOnSome  survival = "on some nodes"
+	survivalUnknown survival = "unknown" // the account may not read all that decides
+	survivesNot     survival = "no"
 )
 
-// lowerTo replaces s by limit if limit promises less. The order is survives, survivesOnSome, survivesNot.
+// lowerTo replaces s by limit if limit promises less. The order is survives, survivesOnSome, survivalUnknown, survivesNot.
 func (s *survival) lowerTo(limit survival) {
-	if *s == survives || limit == survivesNot {
+	if *s == survives || limit == survivesNot || (*s == survivesOnSome && limit == survivalUnknown) {
 		*s = limit
 	}
 }
@@ -91,6 +92,8 @@ func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 	case v.Lookup.Node(o.Node) == owner.Silent:
 		e.Findings.add(fmt.Sprintf("node %s is not Ready, and pod %s may still use the IPs there, so a restart or a migration has to wait", o.Node, o.Pod),
 			"If the machine is off, add the taint "+corev1.TaintNodeOutOfService+" to the node, or delete the node.")
+	case o.VMIUID != v.vmi.UID && v.PresenceOfPod(o) == owner.Unknown:
+		e.Findings.add(fmt.Sprintf("node %s has sent no CNI DEL for pod %s of an earlier run, so the restarted VM has to wait for its IPs. Whether that pod still runs is unknown", o.Node, o.Pod), "")
 	case o.VMIUID != v.vmi.UID && !v.IsPodGone(o):
 		e.Findings.add(fmt.Sprintf("pod %s of an earlier run is still running on node %s, so the restarted VM has to wait for its IPs", o.Pod, o.Node),
 			`Wait, or delete that pod without --force. If it is deleted already, stop its sandbox with "crictl stopp" on that node.`)
@@ -105,7 +108,7 @@ func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	config := v.s.Settings()
 	// An IPAMClaim keeps an address also without a VirtualMachine.
-	allHaveClaims := v.explainIPAMClaims(e, own)
+	byClaims := v.explainIPAMClaims(e, own)
 	isLost := func(at snapshot.Place) bool { return !v.isPersistent(at) }
 	if slices.ContainsFunc(own, isLost) || (len(own) == 0 && !config.KubeVirtVMAddressPersistence) {
 		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
@@ -116,8 +119,10 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 		return
 	}
 	e.SurvivesRestart, e.SurvivesMigration = survives, survives
-	if v.vmUID == "" && !allHaveClaims {
-		e.SurvivesRestart = survivesNot
+	if v.vmUID == "" {
+		e.SurvivesRestart = byClaims
+	}
+	if e.SurvivesRestart == survivesNot {
 		e.Findings.add("the instance has no VirtualMachine, so its IPs are released when it stops", "Create a VirtualMachine with the same name.")
 	}
 	if v.vmi.Decentralized {
@@ -166,11 +171,11 @@ func (v vmCase) explainMissingMACs(e *VMExplanation, own []snapshot.Place) {
 	}
 }
 
-// explainIPAMClaims adds a finding for each address that names an IPAMClaim. It reports whether there are
-// addresses, and an IPAMClaim keeps each of them.
-func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) (allKept bool) {
+// explainIPAMClaims adds a finding for each address that names an IPAMClaim. It returns whether there are
+// addresses, and IPAMClaims let each of them outlast the VM.
+func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) survival {
 	keepers, knowsKeepers := v.Lookup.(gc.KeeperLookup)
-	kept := 0
+	kept, unknown := 0, 0
 	for _, at := range places {
 		holder := gc.HoldersOf(at.Addr, at.Slot)[0]
 		if !knowsKeepers || !holder.Keeper.IsClaim() {
@@ -183,9 +188,18 @@ func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) (al
 		case owner.Absent:
 			e.Findings.add(fmt.Sprintf("%s %s, so it no longer keeps %s", holder.KeeperName(), owner.KeeperState(holder.Owner), at.Addr),
 				"If the VM still names this IPAMClaim, create it again before the next start or migration.")
+		default:
+			unknown++
+			e.Findings.add(fmt.Sprintf("whether %s keeps %s is unknown, because it cannot be read", holder.KeeperName(), at.Addr), "")
 		}
 	}
-	return kept > 0 && kept == len(places)
+	switch {
+	case len(places) == 0 || kept+unknown < len(places):
+		return survivesNot
+	case unknown > 0:
+		return survivalUnknown
+	}
+	return survives
 }
 
 // explainPinning adds a finding with the nodes to which an address cannot move, by the rule of the ADD (INV-13),
@@ -208,6 +222,12 @@ func (v vmCase) explainPinning(e *VMExplanation, at snapshot.Place) {
 		}
 	}
 	if len(refused) == 0 {
+		return
+	}
+	if v.areNodesRefused {
+		e.SurvivesRestart.lowerTo(survivalUnknown)
+		e.SurvivesMigration.lowerTo(survivalUnknown)
+		e.Findings.add(fmt.Sprintf("the nodes to which IP %s can move are unknown: pool %s or the setting strictAffinity limits them, and this account may not list nodes", at.Addr, at.Pool.Name), "")
 		return
 	}
 	e.SurvivesRestart.lowerTo(survivesOnSome)

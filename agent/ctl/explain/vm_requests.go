@@ -50,6 +50,8 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 		requests.name, requests.pod, requests.vmi = launcher.Name, launcher.Meta, v.vmi
 		if i := slices.IndexFunc(v.nodes, func(n pool.Node) bool { return n.Name == launcher.Node }); i >= 0 {
 			requests.node = v.nodes[i]
+		} else if v.areNodesRefused {
+			requests.node.Name = launcher.Node
 		}
 		all.addAll(requests.explainIneffective(ctx, c.Reader)...)
 		maps.Copy(a.annotations, v.launcher.Annotations)
@@ -79,6 +81,7 @@ func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requ
 	var err error
 	if k.ns, err = c.Reader.Namespace(ctx, v.Namespace); err != nil {
 		e.Findings.addAll(cannotTell("what the VM's next start would get", err))
+		e.SurvivesRestart.lowerTo(survivalUnknown)
 		return
 	}
 	interfaces, unread := k.readInterfaces(ctx, c.Reader, v.Namespace, places)
@@ -88,6 +91,9 @@ func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requ
 	found, afterRestart := k.explainNextStart(interfaces)
 	e.Findings.addAll(append(found, unread...)...)
 	e.SurvivesRestart.lowerTo(afterRestart)
+	if len(unread) > 0 {
+		e.SurvivesRestart.lowerTo(survivalUnknown)
+	}
 }
 
 // listStaticIPs returns the IPs that a migration and a restart both ask for: the running launcher names them, and so does the

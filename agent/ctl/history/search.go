@@ -143,6 +143,10 @@ func (r *searchRun) wasAsked(node string) bool {
 
 func (r *searchRun) askCluster(ctx context.Context) {
 	nodes, err := r.ListNodes(ctx)
+	if apierrors.IsForbidden(err) {
+		r.forbidden = err
+		return
+	}
 	if err != nil {
 		r.missing = append(r.missing, "The journals of the nodes were not read: "+output.OneLine(err))
 		return
@@ -230,7 +234,10 @@ func (r *searchRun) askInTime(ctx context.Context, node string) (journal.Extract
 // because thousands of nodes can fail.
 func (r *searchRun) describeFailures() []string {
 	if r.forbidden != nil {
-		return []string{"The journals of the nodes were not read: " + plaintext.Message(r.forbidden.Error())}
+		return []string{
+			"The journals of the nodes were not read: " + plaintext.Message(r.forbidden.Error()),
+			"The journals need the roles allod-viewer and allod-troubleshooter (docs/security.md#roles-for-people).",
+		}
 	}
 	nodes := slices.Sorted(maps.Keys(r.failures))
 	if len(nodes) == 0 {

@@ -85,10 +85,20 @@ func (j Judgement) WithCollector(ctx context.Context, st store.Store, places []s
 // DescribeReason says in words what the collector does with the address a, and why.
 func (j Judgement) DescribeReason(r owner.Reason, a netip.Addr, s block.Slot) string {
 	text := audit.Explain(r, a, s, output.Duration(j.Policy.GraceOf(s.Type)), j.Collector.Presence, j.Program)
+	if r == owner.OwnerNotKnown && j.isOnlyNodeUnknown(a, s) {
+		text = "Not released yet: the pod was deleted or has finished. It is unknown whether it still runs, because its node cannot be read"
+	}
 	if l, isRead := j.Lookup.(Lookup); isRead && l.hasFinished(s.Active) {
 		return ofFinishedPod.Replace(text)
 	}
 	return text
+}
+
+// isOnlyNodeUnknown reports whether the ordinary pod of an address is known to be gone, and its node is not known.
+func (j Judgement) isOnlyNodeUnknown(a netip.Addr, s block.Slot) bool {
+	withoutNode := gc.HolderOf(a, s)
+	withoutNode.Node = ""
+	return s.Type.EndsWithSandbox() && j.Lookup.Node(s.Active.Node) == owner.Unknown && j.Lookup.Owners(withoutNode)[0] == owner.Absent
 }
 
 // ofFinishedPod corrects the collector's words, to which a finished pod is the same as a deleted one.

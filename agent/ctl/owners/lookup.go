@@ -3,6 +3,7 @@
 package owners
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -40,12 +41,12 @@ type Lookup struct {
 	existenceLookup
 	// Unknown says why no owner is known; "" if owners are known.
 	Unknown string
-	// Refusal is the error behind Unknown, if a permission is missing.
+	// Refusal says why the account could not read some or all pods and nodes.
 	Refusal error
-	// These say why VMs, keepers or stuck pods are not known although pods are.
-	vmFault, keeperFault, sandboxFault error
-	instances                          map[VMName]vmipam.Instance
-	LoadBalancers                      LoadBalancers
+	// These say why some pods, VMs, keepers or stuck pods are not known.
+	podFault, vmFault, keeperFault, sandboxFault error
+	instances                                    map[VMName]vmipam.Instance
+	LoadBalancers                                LoadBalancers
 }
 
 // VMFault implements audit.ObjectLookup.
@@ -84,7 +85,7 @@ func (l Lookup) ListedNodes() []ownerlookup.NodeSummary {
 
 // WhyIncomplete says why pods, their sandboxes, VMs, keepers or Services are not known; "" if all are.
 func (l Lookup) WhyIncomplete() string {
-	if err := errors.Join(l.vmFault, l.keeperFault, l.sandboxFault, l.LoadBalancers.fault); err != nil {
+	if err := errors.Join(l.podFault, l.vmFault, l.keeperFault, l.sandboxFault, l.LoadBalancers.fault); err != nil {
 		return output.OneLine(err)
 	}
 	return l.Unknown
@@ -97,7 +98,7 @@ func Unknown(why string) Lookup { return Lookup{existenceLookup: noLookup{}, Unk
 const EmbeddedKnowsNoPods = `an embedded store knows no pods; "allod-agent release --stopped --dry-run" says which containers have stopped`
 
 // Read looks up the owners of some addresses, one by one. s must have been read from st before, so that an
-// owner that is missing now was deleted, and is not merely new (case D1).
+// owner that is missing now was deleted, and is not merely new (case D1). What the account may not read stays unknown.
 //
 // A tunnel address is kept as long as other addresses are in use on its node. So for a tunnel address Read
 // also looks up the owners of all addresses on that node.
@@ -119,17 +120,31 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []ow
 		onNodes := FindAllocations(s, func(l gc.Leak) bool { return tunnelNodes[l.Slot.Active.Node] || tunnelNodes[l.Slot.Alternate.Node] })
 		holders = slices.Concat(holders, HoldersOf(onNodes))
 	}
-	existence, err := ownerlookup.Read(ctx, c.Config, holders)
+	existence, err := ownerlookup.ReadPermitted(ctx, c.Config, holders)
 	if err != nil {
-		return unknownIfForbidden(c, err)
+		return Lookup{}, c.Diagnose(err)
 	}
-	o := Lookup{existenceLookup: existence, vmFault: existence.VMFault(), keeperFault: existence.KeeperFault()}
+	o := Lookup{existenceLookup: existence, Refusal: existence.Refusal(), vmFault: existence.VMFault(), keeperFault: existence.KeeperFault()}
+	if slices.ContainsFunc(holders, o.isUnknown) { // The node of a pod that exists does not matter.
+		o.podFault = o.Refusal
+	}
 	o.sandboxFault = existence.ReadStuckPods(ctx, holders)
 	o, err = WithServices(ctx, c, o, slices.ContainsFunc(holders, isService))
 	if err != nil {
 		return o, err
 	}
 	return withInstances(ctx, c, o, holders)
+}
+
+// isUnknown reports whether it is unknown if the pod, VM or node of h exists.
+func (l Lookup) isUnknown(h owner.Holder) bool {
+	switch {
+	case owner.IsPod(h.Type):
+		return h.Pod != "" && l.Owners(h)[0] == owner.Unknown
+	case h.Type == block.VM:
+		return l.VM(h.Owner).Is == owner.Unknown
+	}
+	return h.Node != "" && l.Node(h.Node) == owner.Unknown
 }
 
 // ReadAll lists all pods and nodes. It lists the VMs, and the keepers of a kind, only if one of them has an
@@ -140,8 +155,13 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 		return Unknown(EmbeddedKnowsNoPods), nil
 	}
 	k, err := ownerlookup.ListAndVisit(ctx, c.Config, func(n int) { p.Count("reading pods: %d", n) }, visit)
+	if store.IsForbidden(err) {
+		o := Unknown(err.Error())
+		o.Refusal = err
+		return o, nil
+	}
 	if err != nil {
-		return unknownIfForbidden(c, err)
+		return Lookup{}, c.Diagnose(err)
 	}
 	o := Lookup{existenceLookup: k}
 	vms := s.WhereInAllSpaces(block.Slot.OfVM)
@@ -158,17 +178,6 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 	o.sandboxFault = k.ReadStuckPods(ctx, HoldersAt(s.WhereInAllSpaces(hasGonePod)))
 	migrating := slices.DeleteFunc(vms, func(at snapshot.Place) bool { return !at.Slot.Alternate.HasPod() })
 	return withInstances(ctx, c, o, HoldersAt(migrating))
-}
-
-// unknownIfForbidden returns the result of a failed read. If the account lacks the permission to read the
-// owners, they are unknown, which is no error.
-func unknownIfForbidden(c *store.Cluster, err error) (Lookup, error) {
-	if store.IsForbidden(err) {
-		o := Unknown(err.Error())
-		o.Refusal = err
-		return o, nil
-	}
-	return Lookup{}, c.Diagnose(err)
 }
 
 // noLookup knows no pod, node or VM.
@@ -188,17 +197,25 @@ func (noLookup) Live() *ownerlookup.Live { return nil }
 
 func (noLookup) Used() iter.Seq[ownerlookup.Pod] { return func(func(ownerlookup.Pod) bool) {} }
 
-// ReadWithUsers looks up the owners of places, and also the pods whose primary IP is one of these addresses.
+// ReadWithUsers looks up the owners of places, and also the pods whose primary IP is one of these addresses,
+// if the account may search all namespaces for them.
 func ReadWithUsers(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, places []snapshot.Place) (Lookup, error) {
 	of := HoldersAt(places)
+	var refusal error
 	for _, at := range places {
 		users, err := ownerlookup.Users(ctx, c.Config, at.Addr)
+		if store.IsForbidden(err) {
+			refusal = err
+			break
+		}
 		if err != nil {
-			return unknownIfForbidden(c, err)
+			return Lookup{}, c.Diagnose(err)
 		}
 		for _, u := range users {
 			of = append(of, owner.Holder{Type: block.Workload, Owner: block.Owner{Namespace: u.Namespace, Pod: u.Name, Node: u.Node}})
 		}
 	}
-	return Read(ctx, c, s, of)
+	o, err := Read(ctx, c, s, of)
+	o.Refusal = cmp.Or(o.Refusal, refusal)
+	return o, err
 }

@@ -65,8 +65,9 @@ func ListServices(ctx context.Context, c *store.Cluster, which fields.Set) ([]*S
 	if err != nil {
 		return nil, err
 	}
+	namespace := which["metadata.namespace"] // A Role allows only a request for its namespace.
 	list := kubewatch.New(kubewatch.Source[string, *Service]{
-		Resource: "services", Server: cache.NewListWatchFromClient(api, "services", metav1.NamespaceAll, which.AsSelector()),
+		Resource: "services", Server: cache.NewListWatchFromClient(api, "services", namespace, which.AsSelector()),
 		Trim: func(o metav1.Object) (string, *Service, bool) {
 			s, ok := o.(*corev1.Service)
 			if !ok {

@@ -64,7 +64,15 @@ const (
 
 // IsPodGone reports whether the pod that o names is deleted or has ended, and is not stuck. It is also true if o names no pod.
 func (j Judgement) IsPodGone(o block.Owner) bool {
-	return !o.HasPod() || gc.PresenceOfPod(j.Lookup, owner.Holder{Type: block.Workload, Owner: o}) == owner.Absent
+	return j.PresenceOfPod(o) == owner.Absent
+}
+
+// PresenceOfPod returns the presence of the pod that o names, which is Absent if it names none.
+func (j Judgement) PresenceOfPod(o block.Owner) owner.Presence {
+	if !o.HasPod() {
+		return owner.Absent
+	}
+	return gc.PresenceOfPod(j.Lookup, owner.Holder{Type: block.Workload, Owner: o})
 }
 
 // VMState returns the state of the VM that has the address in s. details repeats the state for people, with the
@@ -74,26 +82,30 @@ func (j Judgement) VMState(s block.Slot) (state, details string) {
 	vmi := j.Lookup.Instance(s.Active)
 	alternate := s.Alternate
 	role := "former pod"
-	hasLiveTarget := false
+	targetIs := owner.Absent
 	switch m := vmi.Migration; {
 	case alternate.MigrationUID == "": // the guest has left that pod
 	case m.Failed && m.UID == alternate.MigrationUID:
 		role = "failed target"
 	default:
 		role = "target"
-		hasLiveTarget = !j.IsPodGone(alternate)
+		targetIs = j.PresenceOfPod(alternate)
 	}
 	switch {
 	case vm.Is == owner.Unknown:
 		state = VMUnknown
 	case vm.Is == owner.Absent:
 		state = VMDeleted
-	case hasLiveTarget:
+	case targetIs == owner.Unknown:
+		state = VMUnknown
+	case targetIs != owner.Absent:
 		state = VMMigrating
 		details = " to " + alternate.Node
 		if from := cmp.Or(s.Active.Node, vmi.Node); from != alternate.Node {
 			details = output.Prefixed(" from ", from) + details
 		}
+	case vm.Running == "" && j.PresenceOfPod(s.Active) == owner.Unknown:
+		state = VMUnknown
 	case vm.Running != "" || !j.IsPodGone(s.Active):
 		state = VMRunning
 	default:

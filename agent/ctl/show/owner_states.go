@@ -39,12 +39,13 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 		return nil
 	}
 	var o owners.Lookup
-	if len(places) <= maxSingleLookups {
-		o, err = owners.Read(cmd.Context(), st, s, owners.HoldersAt(places))
-	} else {
+	if len(places) > maxSingleLookups {
 		p := output.NewProgress(cmd.ErrOrStderr())
 		o, err = owners.ReadAll(cmd.Context(), st, s, p, nil)
 		p.Clear()
+	}
+	if len(places) <= maxSingleLookups || o.Refusal != nil { // A tenant may not list all pods.
+		o, err = owners.Read(cmd.Context(), st, s, owners.HoldersAt(places))
 	}
 	if err != nil {
 		return err
@@ -54,7 +55,7 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 		if places[0].Slot.IsSticky() {
 			whose = "sticky addresses"
 		}
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: the state of %s is not known: %s\n", whose, plaintext.Line(why))
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: the state of some %s is not known: %s\n", whose, plaintext.Line(why))
 	}
 	j := owners.Judge(s, o, cli.ProgramOfOutput(cmd)).WithCollector(cmd.Context(), st, places)
 	for _, at := range places {

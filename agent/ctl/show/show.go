@@ -305,6 +305,10 @@ func (o *showOptions) checkNodeExists(cmd *cobra.Command, st store.Store, s snap
 		return nil
 	}
 	nodes, err := store.NodeNames(cmd.Context(), st)
+	if store.IsForbidden(err) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: it is unknown whether node %q exists, because this account may not list nodes\n", o.node)
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("node %q has no block or address, and the Nodes cannot be listed to check its name: %w", o.node, err)
 	}

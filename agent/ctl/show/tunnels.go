@@ -40,7 +40,7 @@ func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot
 		for _, r := range list.Tunnels {
 			known = append(known, r.Node)
 		}
-		if err := view.CheckKnown("node", known, o.node); err != nil {
+		if err := view.CheckKnown("node", known, o.node); err != nil && list.Unknown == "" { // Otherwise the footer says that it may exist.
 			return listing{}, err
 		}
 		list = list.OfNode(o.node)

@@ -3,7 +3,6 @@
 package show
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -276,7 +275,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 	}
 
 	j := owners.Judge(s, o, program).WithCollector(ctx, st, places)
-	list := view.HolderList{Unknown: o.Unknown, Collector: j.Collector.Note}
+	list := view.HolderList{Unknown: o.WhyIncomplete(), Collector: j.Collector.Note}
 	c, isCluster := st.Cluster()
 	var external kube.ExternalIPs
 	if isCluster {
@@ -289,11 +288,11 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 			row.AddWithheld(all.ExplainWithheld(ctx, c, s, at))
 		}
 		row.AddServices(o.LoadBalancers, at)
-		if isCluster && list.Unknown == "" && !isWithheld(at) {
+		if isCluster && list.UsersUnknown == "" && !isWithheld(at) {
 			users, err := ownerlookup.Users(ctx, c.Config, at.Addr)
 			switch {
 			case store.IsForbidden(err):
-				list.Unknown = err.Error()
+				list.UsersUnknown = output.OneLine(err)
 			case err != nil:
 				return view.HolderList{}, c.Diagnose(err)
 			}
@@ -307,7 +306,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 			addExternalIP(ctx, &external, &row, at.Addr)
 		}
 		mayBeOnLAN := at.Pool.Name != "" && !at.Pool.Spec.HasTunnel() && at.Pool.Spec.Allows(pool.UseWorkload)
-		if isCluster && list.Unknown == "" && mayBeOnLAN && row.State != snapshot.StateAllocated && row.NodeIPOf == "" {
+		if isCluster && mayBeOnLAN && row.State != snapshot.StateAllocated && row.NodeIPOf == "" {
 			addNodeOnLink(readReports, &row, at)
 		}
 		mayBeClusterIP := row.State == snapshot.StateUnmanaged || row.State == snapshot.StateReserved
@@ -318,6 +317,5 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 		}
 		list.Addresses = append(list.Addresses, row)
 	}
-	list.Unknown = cmp.Or(list.Unknown, o.WhyIncomplete())
 	return list, nil
 }

@@ -38,7 +38,7 @@ const userAgent = "allod-agent-operator"
 // Cluster is the store on an API server, and has the clients of all commands. It reads each kind by itself.
 type Cluster struct {
 	Name string // for people
-	// Namespace is the default namespace of commands: that of the kubeconfig's context, as in kubectl.
+	// Namespace is that of the command: by default that of the kubeconfig's context, as in kubectl.
 	Namespace string
 	Config    *rest.Config
 	Records   *kubestore.Store // Allod's own objects

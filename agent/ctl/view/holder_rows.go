@@ -85,6 +85,8 @@ type HolderList struct {
 	Addresses []HolderRow `json:"addresses"`
 	// Unknown says why pods, VMs, keepers or Services could not be read.
 	Unknown string `json:"unknown,omitempty"`
+	// UsersUnknown says why the pods that use an address without owning it could not be searched for.
+	UsersUnknown string `json:"usersUnknown,omitempty"`
 	// Collector says that no collector runs, if any of the addresses waits for one.
 	Collector string `json:"collector,omitempty"`
 }

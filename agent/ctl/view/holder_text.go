@@ -31,7 +31,12 @@ func (l HolderList) WriteText(w io.Writer, width int) {
 			p.writePresent(r)
 		}
 	}
-	for _, note := range []string{output.Prefixed("Owners are not known: ", l.Unknown), l.Collector} {
+	notes := []string{
+		output.Prefixed("Owners are not known: ", l.Unknown),
+		output.Prefixed("It is unknown whether a pod uses an IP without a record: ", l.UsersUnknown),
+		l.Collector,
+	}
+	for _, note := range notes {
 		if note != "" {
 			fmt.Fprintln(w)
 			p.writeSentences("", endSentence(note))
