@@ -20,6 +20,7 @@ var (
 		"mac", "macaddress", "macaddresses", "macaddr", "macadresse", "adressemac", "physikalischeadresse", "primarymac", "primarymacaddress",
 		"hwaddress", "hwaddr", "hardwareaddress", "physicaladdress", "linklayeraddress", "vnetworkmacaddress",
 	}
+	networkTitles = []string{"network", "networkname", "vnetworknetwork", "portgroup", "vlan", "vlanid"}
 	// Windows' DHCP server has the MAC address only as a client ID.
 	clientIDTitles = []string{"clientid", "uniqueid"}
 	ipTitles       = []string{
@@ -48,8 +49,10 @@ func fold(title string) string {
 
 // header says which columns of a table are read. Its slices hold indexes of columns.
 type header struct {
-	titles        []string
-	name, mac, ip []int
+	titles, folded         []string
+	name, mac, ip, network []int
+	// state are the columns that can say that a row has ended or is disabled.
+	state []int
 	// unsureIP are the columns that may have the machine's IP. No IP is taken from them.
 	unsureIP []int
 	// otherMAC are further columns that may have MAC addresses, such as those of a second interface.
@@ -63,6 +66,7 @@ func parseHeader(cells []string, o Options) header {
 	for _, cell := range cells {
 		h.titles, folded = append(h.titles, strings.TrimSpace(cell)), append(folded, fold(cell))
 	}
+	h.folded = folded
 	find := func(titles ...string) (columns []int) {
 		for i := range folded {
 			if folded[i] != "" && slices.Contains(titles, folded[i]) {
@@ -73,6 +77,12 @@ func parseHeader(cells []string, o Options) header {
 	}
 
 	h.name, h.mac = find(fold(o.NameColumn)), find(fold(o.MACColumn))
+	h.network = find(networkTitles...)
+	for i := range folded {
+		if isAboutEnd(folded[i]) {
+			h.state = append(h.state, i)
+		}
+	}
 	if o.NameColumn == "" {
 		for _, title := range nameTitles {
 			h.name = append(h.name, find(title)...)
@@ -102,6 +112,8 @@ func parseHeader(cells []string, o Options) header {
 	return h
 }
 
+func (h header) isOfKea() bool { return slices.Contains(h.folded, keaLifetime) }
+
 // countKinds says how many of the two kinds of addresses have a column.
 func (h header) countKinds() int {
 	return min(len(h.mac), 1) + min(len(h.ip)+len(h.unsureIP), 1)
@@ -115,6 +127,8 @@ func (h header) check(o Options) error {
 		}
 	}
 	switch {
+	case strings.HasPrefix(strings.Join(h.folded, ","), "id,date,time,description,ipaddress"):
+		return errors.New("this is the log of Windows' DHCP server, which also has IPs that no machine has; pipe Get-DhcpServerv4Lease into Export-Csv, and import that file")
 	case len(h.mac) == 0:
 		return errors.New("no column of MAC addresses was recognized; name it with --mac-column, or export a list that has one (in RVTools, the sheet vNetwork)")
 	case len(h.mac) > 1:

@@ -4,15 +4,18 @@
 // reservations.
 //
 // Such lists are full of other IPs, such as gateways, DNS servers and hypervisors. So a table is read only by the names in
-// its header, and a line without a header counts only if it is unambiguous.
+// its header, and a line without a header counts only if it is unambiguous. A file whose entries have several lines
+// is refused as a whole, and the error says what to import instead.
 package machinelist
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/allod/allod/ipam/pool"
@@ -24,6 +27,8 @@ type Options struct {
 	IPColumns             []string
 	// CIDRs limit the IPs that are read.
 	CIDRs []netip.Prefix
+	// Now says which leases have expired.
+	Now time.Time
 }
 
 // List is what a file contains.
@@ -31,9 +36,10 @@ type List struct {
 	Machines []pool.MACReservation
 	// Columns are the titles of the columns that the addresses come from. There are none if the file has no header.
 	Columns []string
-	// Outside are the rows whose IPs all lie outside Options.CIDRs, and Skipped are the others that give no reservation.
-	// Doubtful are the rows that give one, but maybe not the intended one.
-	Outside, Skipped, Doubtful []Remark
+	// Outside are the rows that lie outside Options.CIDRs. Ignored are those that stand for no machine, such as a lease
+	// that has ended. Skipped are the others that give no reservation. Doubtful are the rows that give one, but maybe not
+	// the intended one.
+	Outside, Ignored, Skipped, Doubtful []Remark
 }
 
 // Remark is about one row.
@@ -65,6 +71,13 @@ type entry struct {
 	macText, ipText string
 	// fault says why the cells cannot be trusted, and doubt what else they have.
 	fault, doubt string
+	// ended says how the row is marked as ended or disabled, and ignored why else it stands for no machine.
+	ended, ignored string
+	// network is the name of its port group or VLAN.
+	network string
+	shape   shape
+	// lease is nil unless the row is from Kea's lease file.
+	lease *lease
 	// isNameGarbled is true if the name's cell has bytes that are no UTF-8.
 	isNameGarbled bool
 }
@@ -75,15 +88,19 @@ func Read(data []byte, o Options) (List, error) {
 	if err != nil {
 		return List{}, err
 	}
+	t, hasHeader := findTable(text, o)
 	var list List
 	var entries []entry
-	switch t, hasHeader := findTable(text, o); {
+	switch {
 	case hasHeader:
 		entries, list.Columns, err = t.read(o)
 	case o.NameColumn != "" || o.MACColumn != "" || len(o.IPColumns) > 0:
-		err = errors.New("the file has no header with the columns that the flags name; check their spelling")
+		err = errors.New("the file has no header with the titles that the flags name, separated by commas, semicolons or tabs")
 	default:
 		entries, err = readLines(text, o.CIDRs)
+	}
+	if err != nil && !hasHeader {
+		err = adviseOnLayout(err, text)
 	}
 	if err != nil && !utf8.ValidString(text) { // No flag matches a title that has such bytes.
 		return List{}, fmt.Errorf("%w. The list has bytes that are no UTF-8, so first save it as CSV in UTF-8", err)
@@ -91,18 +108,32 @@ func Read(data []byte, o Options) (List, error) {
 	if err != nil {
 		return List{}, err
 	}
-	usable := list.setAside(entries)
-	list.Machines, err = merge(usable)
+	usable := list.setAside(entries, o)
+	if len(usable) == 0 {
+		err := errors.New("no row has both a MAC address and a usable IP")
+		if !hasHeader && len(list.Outside) == 0 {
+			err = adviseOnLayout(err, text)
+		}
+		return list, err
+	}
+	list.Machines, err = merge(usable, o)
 	return list, err
 }
 
 // setAside adds the remarks about the entries to the list, and returns the entries that give a reservation.
-func (l *List) setAside(entries []entry) (usable []entry) {
-	firstOfMAC := map[string]entry{}
+func (l *List) setAside(entries []entry, o Options) (usable []entry) {
+	firstOfMAC, isNetworkOutside := map[string]entry{}, findNetworksOutside(entries)
 	for _, e := range entries {
+		lacksIP := e.fault == "" && len(e.addrs) == 0
 		switch why := e.findFault(); {
-		case e.fault == "" && len(e.addrs) == 0 && e.outside.IsValid():
+		case lacksIP && e.outside.IsValid():
 			l.Outside = append(l.Outside, Remark{e.Row, e.outside.String() + " is outside --cidr"})
+		case e.ignored != "" || e.ended != "":
+			l.Ignored = append(l.Ignored, Remark{e.Row, cmp.Or(e.ignored, e.ended)})
+		case lacksIP && e.mistyped == "" && isNetworkOutside[e.network]:
+			l.Outside = append(l.Outside, Remark{e.Row, fmt.Sprintf("it has no IP, and all IPs of its network %.50q are outside --cidr", e.network)})
+		case lacksIP && e.network != "" && len(o.CIDRs) > 0:
+			l.Skipped = append(l.Skipped, Remark{e.Row, fmt.Sprintf("%s; its network is %.50q", why, e.network)})
 		case why != "":
 			l.Skipped = append(l.Skipped, Remark{e.Row, why})
 		default:
@@ -111,32 +142,61 @@ func (l *List) setAside(entries []entry) (usable []entry) {
 			if !isRepeated {
 				first, firstOfMAC[e.macs[0]] = e, e
 			}
-			if why := e.findDoubt(first); why != "" {
+			for _, why := range e.listDoubts(first) {
 				l.Doubtful = append(l.Doubtful, Remark{e.Row, why})
-			}
-			if e.isNameGarbled {
-				l.Doubtful = append(l.Doubtful, Remark{e.Row, "its name has bytes that are no UTF-8; to keep these letters, save the list as CSV in UTF-8"})
 			}
 		}
 	}
 	return usable
 }
 
-// findDoubt says why the reservation of e may not be the intended one, or returns "". first is the first entry with its MAC address.
-func (e entry) findDoubt(first entry) string {
+// findNetworksOutside is true for each network that has IPs outside Options.CIDRs, and none within them.
+func findNetworksOutside(entries []entry) map[string]bool {
+	isOutside := map[string]bool{}
+	for _, e := range entries {
+		_, isKnown := isOutside[e.network]
+		if e.network != "" && (len(e.addrs) > 0 || (e.outside.IsValid() && !isKnown)) {
+			isOutside[e.network] = len(e.addrs) == 0
+		}
+	}
+	return isOutside
+}
+
+// listDoubts says why the reservation of e may not be the intended one. first is the first entry with its MAC address.
+func (e entry) listDoubts(first entry) (doubts []string) {
+	if e.mistyped != "" {
+		doubts = append(doubts, fmt.Sprintf("%.50q is no IP address", e.mistyped))
+	}
 	isOutranked := func(addr netip.Addr) bool {
-		hasFamily := func(other netip.Addr) bool { return other.Is4() == addr.Is4() }
-		return !slices.Contains(first.addrs, addr) && slices.ContainsFunc(first.addrs, hasFamily)
+		return !slices.Contains(first.addrs, addr) && findOfFamily(first.addrs, addr).IsValid()
 	}
-	switch {
-	case e.mistyped != "":
-		return fmt.Sprintf("%.50q is no IP address", e.mistyped)
+	isFurther := func(addr netip.Addr) bool { return findOfFamily(e.addrs, addr) != addr }
+	switch further := slices.IndexFunc(e.addrs, isFurther); {
 	case slices.ContainsFunc(e.addrs, isOutranked): // The file of a DHCP server may also have the leases that have ended.
-		return fmt.Sprintf("it has the MAC address of %s, and the interface gets the IP of that row; delete one of them if it is outdated", first.Row)
+		doubts = append(doubts, fmt.Sprintf("it has the MAC address of %s, and the interface gets the IP of that row; delete one of them if it is outdated", first.Row))
 	case e.Name != first.Name:
-		return fmt.Sprintf("it has the MAC address of %s, so both count as one machine", first.Row)
+		doubts = append(doubts, fmt.Sprintf("it has the MAC address of %s, so both count as one machine", first.Row))
+	case further >= 0:
+		doubts = append(doubts, fmt.Sprintf("it has several IPs, and the interface gets the first that fits its network, %s before %s; put the machine's own IP first",
+			findOfFamily(e.addrs, e.addrs[further]), e.addrs[further]))
 	}
-	return e.doubt
+	if e.doubt != "" {
+		doubts = append(doubts, e.doubt)
+	}
+	if e.isNameGarbled {
+		doubts = append(doubts, "its name has bytes that are no UTF-8; to keep these letters, save the list as CSV in UTF-8")
+	}
+	return doubts
+}
+
+// findOfFamily returns the first of addrs that has the family of like, or the zero value.
+func findOfFamily(addrs []netip.Addr, like netip.Addr) netip.Addr {
+	for _, addr := range addrs {
+		if addr.Is4() == like.Is4() {
+			return addr
+		}
+	}
+	return netip.Addr{}
 }
 
 // findFault says why e gives no reservation, or returns "".
@@ -144,6 +204,9 @@ func (e entry) findFault() string {
 	switch {
 	case e.fault != "":
 		return e.fault
+	case e.lease != nil && e.lease.isExpired: // The machine may have renewed it since the file was copied.
+		return fmt.Sprintf("its lease expired at %s; if the machine still runs, copy the file from the server again",
+			time.Unix(e.lease.expiry, 0).UTC().Format(time.RFC3339))
 	case len(e.macs) == 0 && e.macText != "":
 		return fmt.Sprintf("%.50q is no MAC address", e.macText)
 	case len(e.macs) == 0:
@@ -167,10 +230,7 @@ type machine struct {
 }
 
 // merge returns one machine for each MAC address, in the order of the file. It refuses what no IPReservation can hold.
-func merge(entries []entry) ([]pool.MACReservation, error) {
-	if len(entries) == 0 {
-		return nil, errors.New("no row has both a MAC address and a usable IP")
-	}
+func merge(entries []entry, o Options) ([]pool.MACReservation, error) {
 	var machines []*machine
 	var faults []string
 	ofMAC, ofAddr := map[string]*machine{}, map[netip.Addr]entry{}
@@ -190,10 +250,16 @@ func merge(entries []entry) ([]pool.MACReservation, error) {
 		}
 	}
 	if faults = append(faults, checkLimits(machines)...); len(faults) > 0 {
-		return nil, fmt.Errorf("%s\nCorrect or delete these rows, or select one network with --cidr", strings.Join(faults, "\n"))
+		advice := "Correct or delete these rows"
+		if len(o.CIDRs) == 0 {
+			advice += ", or select one network with --cidr"
+		}
+		return nil, fmt.Errorf("%s\n%s", strings.Join(faults, "\n"), advice)
 	}
 	hosts := make([]pool.MACReservation, len(machines))
 	for i, m := range machines {
+		// Scripts for DHCP servers take the first IP. Within a family, the order decides which IP the interface gets.
+		slices.SortStableFunc(m.Addrs, func(a, b netip.Addr) int { return cmp.Compare(a.BitLen(), b.BitLen()) })
 		hosts[i] = m.MACReservation
 	}
 	return hosts, nil

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/text/encoding"
@@ -39,6 +40,7 @@ func describe(l List) string {
 		}
 	}
 	add("outside", l.Outside)
+	add("ignored", l.Ignored)
 	add("skipped", l.Skipped)
 	add("doubtful", l.Doubtful)
 	return strings.Join(parts, " / ")
@@ -60,7 +62,7 @@ var tables = []readCase{
 		"db;poweredOn;E1000;LAN;M1;assigned;@31, fe80::1"},
 	{name: "RVTools with -DBColumnNames", want: "db M1 @31 fd00::31", file: "vNetworkVMName,vNetworkMacAddress,vNetworkMacAddressType,vNetworkIP4Address,vNetworkIP6Address\n" +
 		"db,M1,assigned,@31,fd00::31"},
-	{name: "a cell with several lines", file: "Name,MAC,IP,Note\n\"d\nb\",M1,\"@31\n@32\",\nweb,M2,,", want: "d b M1 @31 @32 / skipped 5"},
+	{name: "a cell with several lines", file: "Name,MAC,IP,Note\n\"d\nb\",M1,\"@31\n@32\",\nweb,M2,,", want: "d b M1 @31 @32 / skipped 5 / doubtful 2"},
 	{name: "titles above the header", file: "sep=;\nIP plan;2027\n#TYPE x\n\n#;IP-Adresse;MAC-Adresse\n1;@31;M1\n;;\n2;@32;", want: "M1 @31 / skipped 8"},
 	{name: "empty cells between tabs", file: "Name\tNote\tMAC\tIP\tGateway\n\t\tM1\t\t@1\nweb\t\tM2\t@32/24\t@1", want: "web M2 @32 / skipped 2"},
 	{name: "spaces around quotes", file: `Name; MAC; IP` + "\n" + `"a; b"; "M1"; " @31/255.255.255.0 "`, want: "a; b M1 @31"},
@@ -80,7 +82,25 @@ var tables = []readCase{
 	{name: "a header like a comment", file: "#Name,MAC,IP,Gateway\ndb,M1,@31,\nweb,M2,DHCP,@1", want: "db M1 @31 / skipped 3"},
 	{name: "a note with a MAC address", file: "VM,MAC,IP,Note\ndb,M1,@31 255.255.255.0,\"was\nM2, with @32\"", want: "db M1 @31"},
 	{name: "joined exports", file: "Name,MAC,IP,Gateway\ndb,M1,@31,@1\nName,MAC,Gateway,IP\nweb,M2,@1,@32", want: "db M1 @31 / web M2 @32"},
-	{name: "cells that have moved", file: "MAC,Name,Gateway,IP\nM1,web, old,@1,@31\nM2,db,@1,@32,,", want: "db M2 @32 / skipped 2"},
+	{name: "cells that have moved", file: "MAC,Name,Gateway,IP\nM1,web, old,@1,@31\nM2,db,@1,@32", want: "db M2 @32 / skipped 2"},
+	{name: "cells that have moved into an empty one", file: "MAC,Name,Host,IP,Note\nM1,web, old,@5,,\nM2,db,,@32,", want: "db M2 @32 / skipped 2"},
+	{name: "cells that have moved into a missing one", file: "MAC,Name,Host,IP,Note\nM1,web, old,@5,@31\nM2,db,@5,@32,\nM3,ns,@5,@33", want: "db M2 @32 / ns M3 @33 / skipped 2"},
+	{name: "a missing cell", file: "MAC,Name,IP,Gateway\nM1,@31,@1\nM2,db,@32", want: "db M2 @32 / skipped 2"},
+	{name: "a separator behind every row", file: "MAC,Name,IP,Gateway\nM1,web,@31,@1,\nM2,db,@32,@1,", want: "web M1 @31 / db M2 @32"},
+	{name: "empty cells where none can have moved", file: "Name,MAC,IP\nweb,M1,@31,,\ndb,M2,@32", want: "web M1 @31 / db M2 @32"},
+	{name: "IPv4 comes first", file: "MAC,IP\nM1,fd00::31 @31\nM2,fd00::32\nM2,@32", want: "M1 @31 fd00::31 / M2 @32 fd00::32"},
+	{name: "a floating IP", file: "MAC,IP\nM1,@50 @31\nM2,@32 @32\nM3,fd00::2 fd00::1", want: "M1 @50 @31 / M2 @32 / M3 fd00::2 fd00::1 / doubtful 2 / doubtful 4"},
+	{name: "comments", file: "Name,MAC,IP\n# servers\n#old,M1,@31\n#N/A,M2,@32\n#3,M3,@33", want: "#N/A M2 @32 / #3 M3 @33 / ignored 2 / skipped 3"},
+	{
+		name: "the leases of Windows", want: "M1 @31 / M2 @32 / ignored 4 / ignored 5",
+		file: "IPAddress,ScopeId,AddressState,ClientId,ServerIP\n@31,@0,Active,M1,@2\n@32,@0,InactiveReservation,M2,@2\n@33,@0,Expired,M3,@2\n@34,@0,Declined,M1,@2",
+	},
+	{name: "switches", file: "MAC,IP,Enabled,Disabled,Warranty status\nM1,@31,true,no,expired\nM2,@32,False,,\nM3,@33,,yes,", want: "M1 @31 / ignored 3 / ignored 4"},
+	{
+		name: "rows without an IP on several networks", options: Options{CIDRs: lan},
+		file: "Network,MAC,IP\nb,M2,unknown\na,M2,172.17.0.1\na,M1,@31\na,M2,172.17.0.1\nb,M3,10.0.0.7\na,M2,\nc,M2,\nb,M2,@320",
+		want: "M1 @31 / outside 2 / outside 3 / outside 5 / outside 6 / skipped 7 / skipped 8 / skipped 9",
+	},
 	{
 		name: "bad MAC addresses", file: "MAC,IP\n5.056E+09,@30\n000000000000,@31\n01:00:5e:00:00:fb,@32\nM1 M2,@33\nM3,@34",
 		want: "M3 @34 / skipped 2 / skipped 3 / skipped 4 / skipped 5",
@@ -94,12 +114,12 @@ var tables = []readCase{
 		name: "named columns", file: "Hostname,Gast,Karte,MAC,Old IP,New IP\nesx,db,M1,M3,@31,@55",
 		options: Options{NameColumn: "gast", MACColumn: "Karte", IPColumns: []string{"new ip"}}, want: "db M1 @55",
 	},
-	{name: "several named columns", file: "MAC,IP 1,IP 2\nM1,@31,@55", options: Options{IPColumns: []string{"IP 2", "IP 1"}}, want: "M1 @55 @31"},
+	{name: "several named columns", file: "MAC,IP 1,IP 2\nM1,@31,@55", options: Options{IPColumns: []string{"IP 2", "IP 1"}}, want: "M1 @55 @31 / doubtful 2"},
 }
 
 var lines = []readCase{
 	{
-		name: "dnsmasq", want: "M1 @31 fd00::31 / skipped 2 / skipped 4 / skipped 5 / skipped 6",
+		name: "dnsmasq", want: "M1 @31 fd00::31 / ignored 5 / skipped 4 / skipped 6",
 		file: "# mac,ip\ndhcp-range=@200,@250\ndhcp-host=db,M1,@31,[fd00::31],24h # was @94\n#dhcp-host=M2,@32\ndhcp-host=M2,ignore\ndhcp-host=M2,M3,@33",
 	},
 	{name: "ip neigh", file: "@31 dev br0 lladdr M1 STALE\nfe80::1 dev br0 lladdr M1 STALE\n@32 dev br0 FAILED", want: "M1 @31 / skipped 2 / skipped 3"},
@@ -107,15 +127,70 @@ var lines = []readCase{
 	{name: "dhcpd", file: "host db { hardware ethernet M1; fixed-address @31; }", want: "M1 @31"},
 	{name: "a mistyped IP", file: "M1 @31 web1.example.com\nM2 @320 fd00::32", want: "M1 @31 / M2 fd00::32 / doubtful 2"},
 	{name: "a mask and a suffix", file: "db,M1,@31,255.255.255.0,[::31]", want: "M1 @31"},
-	{name: "a DNS server outside the subnet", file: "gw,M1,@31,10.0.0.53", options: Options{CIDRs: lan}, want: "M1 @31"},
+	{name: "names like labels", file: "router: @1 M1\nM2 dns @2\ndhcp-host=M3,set:gw,free,@3", want: "M1 @1 / M2 @2 / M3 @3"},
+	{name: "a flat list with gaps", file: "db M1 @31\noff M2\nprinter @40\nto do", want: "M1 @31 / ignored 4 / skipped 2 / skipped 3"},
+	{
+		name: "dnsmasq with many halves", want: "M1 @31 / skipped 1 / skipped 2 / skipped 3 / skipped 4",
+		file: "dhcp-option=3,@1\ndhcp-host=M2,printer\ndhcp-host=laptop,@60\ndhcp-host=M3,set:red\ndhcp-host=M1,@31",
+	},
+	{name: "one unknown label", file: "db ansible_host=@31 mac=M1\nweb ansible_host=@32 mac=M2", want: "M1 @31 / M2 @32"},
+	{name: "dnsmasq.leases", file: "1700000000 M1 @31 db 01:M1\nduid 00:01:00:01:2c:5f:M3\n0 77 fd00::32 web 00:03:00:01:M2", want: "M1 @31 / ignored 2 / skipped 3"},
+	{name: "virsh", file: " Expiry Time   MAC address   Protocol   IP address\n-------------\n 2027-01-10 04:00:00   M1   ipv4   @31/24\n", want: "M1 @31"},
+	{name: "Windows' arp", file: "\nInterface: @5 --- 0xb\n  Internet Address   Physical Address   Type\n  @31   M1   dynamic", want: "M1 @31 / ignored 3 / skipped 2"},
+	{name: "Markdown", file: "| Name | MAC | IP |\n|---|---|---|\n| db | M1 | @31 |", want: "M1 @31"},
+	{
+		name: "dhcpd with a subnet", want: "M2 @32 / skipped 4",
+		file: "subnet @0 netmask 255.255.255.0 {\n  option domain-name-servers @2, @3;\n  range @100 @199;\n  host a { hardware ethernet M1; }\n" +
+			"  host b { hardware ethernet M2; fixed-address @32; option routers @1; }\n}",
+	},
+	{
+		name: "a network of libvirt", want: "M1 @31 / ignored 3 / skipped 2 / skipped 6",
+		file: "<network>\n  <mac address='M3'/>\n  <ip address='@1' prefix='24'>\n    <host mac='M1' ip='@31'/>\n    <!--\n    <host mac='M2' ip='@32'/>\n    -->",
+	},
+	{name: "other comments", file: "M1 @31 // was @30\n// M2 @32\n/*\nM2 @32\n*/\n; M2 @32\n! M2 @32\n;M3;@33", want: "M1 @31 / M3 @33 / skipped 2 / skipped 4 / skipped 6 / skipped 7"},
+	{
+		name: "RouterOS's terse export", want: "M1 @31 / ignored 2",
+		file: `/ip dhcp-server lease add address=@31 comment="#1, expired @9" disabled=no mac-address=M1` + "\n/ip dhcp-server lease add address=@32 disabled=yes mac-address=M2",
+	},
+	{name: "RouterOS's table", file: "Flags: X - DISABLED\nColumns: ADDRESS, MAC-ADDRESS, SERVER\n0   @31 M1 lan\n;;; was @9\n1 X @32 M2 lan", want: "M1 @31 / ignored 5"},
+	{
+		name: "an object on each line", want: "M1 @31 / ignored 3 / ignored 4 / skipped 2",
+		file: `{"mac":"M1","ip":"@31","dns":["@2","@3"],"disabled":false}` + "\n" + `{"mac":"M2","ip":null,"default_gateway":"@1"}` + "\n" +
+			`{"mac":"M3","ip":"@33","state":"free"}` + "\n{mac: M3, ip: @34, enabled: false}",
+	},
+	{name: "an element on each line", file: "<h><mac>M1</mac><ip>@31</ip><disabled>0</disabled></h>\n<h><mac>M2</mac><ip>@32</ip><disabled/></h>", want: "M1 @31 / ignored 2"},
 	{
 		name: "IPs with other labels", want: "M1 @31 / skipped 2 / skipped 3 / skipped 4",
 		file: "hwaddr=M1,gw=@1,gw6=fd00::1,ip=@31/24\ngw4=@1,dns=@2,hwaddr=M2,ip=dhcp\n<mac>M2</mac><gateway>@1</gateway>\nhardware ethernet M3; next-server @2;",
 	},
 }
 
+const (
+	kea4 = "address,hwaddr,client_id,valid_lifetime,expire,subnet_id,hostname,state,user_context\n"
+	kea6 = "address,duid,valid_lifetime,expire,subnet_id,lease_type,prefix_len,hostname,hwaddr,state\n"
+)
+
+var leases = []readCase{
+	{name: "a renewal", file: kea4 + "@31,M1,,60,1800000060,1,db,0,\n@31,M1,,60,1800000090,1,db,0,", want: "db M1 @31"},
+	{name: "a deleted lease", file: kea4 + "@30,M1,,60,1800000060,1,,0,\n@30,M1,,0,1800000060,1,,0,\n@31,M1,,60,1800000060,1,,0,", want: "M1 @31 / ignored 3"},
+	{name: "a declined lease", file: kea4 + "@30,M2,,60,1800000060,1,,0,\n@30,,,60,1800000060,1,,1,\n@31,M1,,60,1800000060,1,,0,", want: "M1 @31 / ignored 3"},
+	{name: "a new holder in a second file", file: kea4 + "@31,M2,,60,1800000060,1,,0,\n" + kea4 + "@31,M1,,60,1800000090,1,,0,", want: "M1 @31"},
+	{name: "the newest of two", file: kea4 + "@30,M1,,60,1800000060,1,,0,\n@31,M1,,60,1800000090,1,,0,", want: "M1 @31 @30 / doubtful 2"},
+	{name: "a spreadsheet's numbers", file: kea4 + "@30,M1,,0.00E+00,1.8E+09,1,,0.0,\n@31,M1,,60.0,1.8E+09,1,,0.0,", want: "M1 @31 / ignored 2"},
+	{name: "JSON in a cell", file: kea4 + `@31,M1,,60,1800000060,1,,0,{ "a": 1&#x2c "b": 2 }`, want: "M1 @31"},
+	{
+		name: "expiry", options: Options{Now: time.Unix(1800000070, 0)}, want: "M1 @31 / M3 @33 / skipped 3",
+		file: kea4 + "@31,M1,,60,1800000090,1,,0,\n@32,M2,,60,1800000060,1,,0,\n@33,M3,,4294967295,1700000000,1,,0,",
+	},
+	{
+		name: "IPv6", want: "M1 fd00::31 / ignored 3 / ignored 5",
+		file: kea6 + "fd00::31,00:03,60,1800000060,1,0,128,,M1,0\nfd00:1::,00:03,60,1800000060,1,2,56,,M1,0\n" +
+			"fd00::32,00:04,60,1800000060,1,0,128,,M2,0\nfd00::32,00:04,60,1800000060,1,0,128,,M2,2",
+	},
+}
+
 func TestRead(t *testing.T) {
-	for _, tt := range slices.Concat(tables, lines) {
+	for _, tt := range slices.Concat(tables, lines, leases) {
 		for _, lineEnd := range []string{"\n", "\r\n", "\r"} {
 			list, err := Read([]byte(strings.ReplaceAll(expand(tt.file), "\n", lineEnd)), tt.options)
 			if got := describe(list); got != expand(tt.want) || err != nil {
@@ -152,6 +227,29 @@ var refusals = []readCase{
 	{name: "a bare quote", file: "title\nMAC,IP,Note\nM1,\"@31\n@32\",19\" rack\nM3,@33,", want: "line 4: a cell has a quote"},
 	{name: "text behind a quote", file: "MAC,IP,Note\nM1,@31,\nM2,@32,\"old\" box\nM3,@33,", want: "line 3:"},
 	{name: "a line with a gateway", file: "M1 @31\nM2 @32 @1\nM3 @33 @1", want: "line 3 has several"},
+	{name: "a machine outside the subnet, and its DNS server", file: "M1 10.0.0.7 @2", options: Options{CIDRs: lan}, want: "line 1 has several"},
+	{name: "the only row has an empty cell too many", file: "MAC,Name,Gateway,IP,Note\nM1,web, old,@1,@31,", want: "no row"},
+	{name: "dhcpd.conf", file: "host a { hardware ethernet M1; fixed-address @31; }\nhost b {\nhardware ethernet M2;\nfixed-address @32;\n}", want: "lines 3 and 4"},
+	{name: "dhcpd.leases", file: "lease @31 {\n  binding state free;\n  hardware ethernet M1;\n}", want: "dhcp-lease-list"},
+	{name: "wrapped lines", file: "/ip dhcp-server lease\nadd address=@31 mac-address=M1 \\\n    server=lan", want: "export terse"},
+	{name: "a flag above its entry", file: " 0   @31 M1\n 1 X ;;; old\n     @32 M2", want: "line 2 disables"},
+	{name: "a state below its entry", file: "- {mac: M1, ip: @31,\n     disabled: true}", want: "lines 1 and 2"},
+	{name: "an IP below its entry", file: " vnet0  M1  ipv4  @31/24\n -      -   ipv6  fd00::31/64", want: "lines 1 and 2"},
+	{name: "another label", file: "- {mac: M1, ip: @31}\n- {mac: M2, hypervisor: @5}", want: `line 2 has the label "hypervisor"`},
+	{name: "an entry that repeats its IP", file: " 1 X address=@31 mac-address=M1\n     status=bound active-address=@31 active-mac-address=M1", want: "export terse"},
+	{name: "YAML", file: "hosts:\n  - {mac: M1, ip: @31}\n  - mac: M2\n    ip: @32", want: "YAML"},
+	{name: "JSON", file: "[\n {\n  \"mac\": \"M1\",\n  \"ip\": \"@31\"\n }\n]", want: "JSON"},
+	{name: "JSON in one line", file: `[{"mac":"M1","ip":"@31"},{"mac":"M2","ip":"@32"}]`, want: "JSON"},
+	{name: "pfSense", file: "<staticmap>\n\t<mac>M1</mac>\n\t<ipaddr>@31</ipaddr>\n</staticmap>", want: "XML"},
+	{name: "OpenWrt", file: "config host\n\toption mac 'M1'\n\toption ip '@31'", want: "OpenWrt"},
+	{name: "a list of PowerShell", file: "IPAddress : @31\nClientId  : M1\n\nIPAddress : @32\nClientId  : M2\nNote : M3 has @33", want: "lines 1 and 2"},
+	{name: "netsh", file: "Dhcp Server dc Scope @0 Add reservedip @31 005056aabb01", want: "Export-Csv"},
+	{name: "Cisco's bindings", file: "IP address  Client-ID/\n@31  0050.56aa.bb01  Infinite\n@32  0100.5056.aabb.02  Infinite", want: "show ip arp"},
+	{name: "a log", file: "DHCPACK(br0) @31 M1\nDHCPRELEASE(br0) @31 M1", want: "line 2 is from a DHCP server's log"},
+	{name: "the log of Windows", file: "ID,Date,Time,Description,IP Address,Host Name,MAC Address\n12,01/10/27,04:00:00,Release,@31,db,M1", want: "log"},
+	{name: "Kea without its header", file: "@31,M1,,0,1800000060,1,db,0,", want: "first line"},
+	{name: "Markdown with a gateway", file: "| MAC | IP | Gateway |\n| M1 | @31 | |\n| M2 | DHCP | @1 |", want: "Markdown"},
+	{name: "flags for Markdown", file: "| MAC | IP |\n| M1 | @31 |", options: Options{MACColumn: "MAC"}, want: "CSV"},
 	{name: "one IP twice", file: "VM,MAC,IP\ndb,M1,@31\nweb,M2,@31\nmail,M3,@31", want: `M1 in line 2 ("db"), and M3 in line 4 ("mail")`},
 	{name: "five IPs", file: "MAC,IP\nM1,@1 @2 @3\nM1,@4 @5", want: "M1 in line 2 has 5 IPs"},
 }
@@ -165,6 +263,15 @@ func TestReadRefuses(t *testing.T) {
 		list, err := Read([]byte(expand(tt.file)), tt.options)
 		if err == nil || !strings.Contains(err.Error(), expand(tt.want)) || list.Machines != nil {
 			t.Errorf("%s: got %d machines and %v, want an error with %s", tt.name, len(list.Machines), err, expand(tt.want))
+		}
+	}
+}
+
+func TestReadAdvisesAFlagOnlyIfItIsMissing(t *testing.T) {
+	for _, cidrs := range [][]netip.Prefix{nil, lan} {
+		_, err := Read([]byte(expand("M1 @31\nM2 @31")), Options{CIDRs: cidrs})
+		if err == nil || strings.Contains(err.Error(), "--cidr") != (cidrs == nil) {
+			t.Errorf("with %v: got %v", cidrs, err)
 		}
 	}
 }
@@ -205,15 +312,15 @@ func checkManifest(t *testing.T, list List) {
 }
 
 func FuzzRead(f *testing.F) {
-	for _, tt := range slices.Concat(tables, lines, refusals) {
+	for _, tt := range slices.Concat(tables, lines, leases, refusals) {
 		f.Add([]byte(expand(tt.file)))
 	}
 	for _, name := range []string{"007", "no", "1e3", "~", "<<", "2027-01-05", "12:30", "--- a", `x}], reservedCIDRs: [0.0.0.0/0] # \ 🙂`, "\x1b[2J", strings.Repeat("é", 300)} {
 		f.Add([]byte(expand("Name;MAC;IP\n" + name + ";M1;@31\n" + name + ";52:54:00:12:34:56;@32\n" + name + ";" + name)))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		list, err := Read(data, Options{})
-		for _, r := range slices.Concat(list.Skipped, list.Doubtful) {
+		list, err := Read(data, Options{CIDRs: lan[:len(data)%2]})
+		for _, r := range slices.Concat(list.Outside, list.Ignored, list.Skipped, list.Doubtful) {
 			if text := r.Row.String() + r.Why; strings.ContainsAny(text, "\n\r\x1b") {
 				t.Errorf("the remark %q is no plain line", text)
 			}
@@ -248,7 +355,7 @@ func TestAnySpreadsheet(t *testing.T) {
 		write("Name", "MAC address", "IP Address", "Gateway", "Note")
 		var want []pool.MACReservation
 		for i := range rapid.IntRange(1, 5).Draw(t, "rows") {
-			name := rapid.StringMatching(`[aü€,;"#]{0,4}`).Draw(t, "name")
+			name := rapid.StringMatching(`([aü€,;"][aü€,;"#]{0,3}|#N/A)?`).Draw(t, "name")
 			m := pool.MACReservation{Name: name, MAC: fmt.Sprintf("00:50:56:aa:bb:%02x", i), Addrs: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 2)})}}
 			write(name, strings.ToUpper(m.MAC), m.Addrs[0].String(), "10.0.0.1", rapid.SampledFrom([]string{"", "10.0.0.99", "a\nb"}).Draw(t, "note"))
 			want = append(want, m)

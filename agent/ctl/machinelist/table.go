@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -33,9 +34,12 @@ func (t table) newReader() *csv.Reader {
 
 // findTable looks for a header above the first machine. A row with both kinds of addresses beats a title that mentions one.
 func findTable(text string, o Options) (best table, exists bool) {
-	top := cutAtFirstMachine(text)
+	top, firstMachine := cutAtFirstMachine(text)
 	bestKinds := 0
 	for _, separator := range ",;\t" {
+		if firstMachine != "" && !strings.ContainsRune(firstMachine, separator) { // A legend can list the titles with commas.
+			continue
+		}
 		r := table{text: top, separator: separator}.newReader()
 		r.LazyQuotes = true // The lines above the header are free text.
 		for bestKinds < 2 {
@@ -52,16 +56,16 @@ func findTable(text string, o Options) (best table, exists bool) {
 	return best, bestKinds > 0
 }
 
-// cutAtFirstMachine returns the lines above the first one that has a MAC address and an IP.
-func cutAtFirstMachine(text string) string {
+// cutAtFirstMachine returns the lines above the first one that has a MAC address and an IP, and that line.
+func cutAtFirstMachine(text string) (top, machine string) {
 	length := 0
 	for line := range strings.Lines(text) {
-		if words := splitWords(line); hasIP(words) && len(findMACs(words)) > 0 {
-			break
+		if isMachine(splitWords(line)) {
+			return text[:length], line
 		}
 		length += len(line)
 	}
-	return text[:length]
+	return text, ""
 }
 
 // canBeHeader is false for comments, for sentences, and for rows with addresses. A column may be called "#", and
@@ -112,6 +116,7 @@ func (t table) read(o Options) (entries []entry, titles []string, _ error) {
 				return nil, nil, fmt.Errorf("%s: %w", row, err)
 			}
 			sections = append(sections, s)
+			r.LazyQuotes = s.isOfKea() // Kea quotes no cell, and has JSON in one.
 			continue
 		}
 		s := sections[len(sections)-1]
@@ -122,9 +127,11 @@ func (t table) read(o Options) (entries []entry, titles []string, _ error) {
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", row, err)
 		}
-		entries = append(entries, e)
+		s.rows = append(s.rows, e)
 	}
 	for _, s := range sections {
+		s.markMovedCells(s.rows)
+		entries = append(entries, s.rows...)
 		used, err := s.listUsedTitles(o)
 		if err != nil {
 			return nil, nil, err
@@ -135,12 +142,13 @@ func (t table) read(o Options) (entries []entry, titles []string, _ error) {
 			}
 		}
 	}
-	return entries, titles, nil
+	return replayLeases(entries), titles, nil
 }
 
 // section is a header, and what the rows below it have shown.
 type section struct {
 	header
+	rows []entry
 	used map[pool.Family]map[int]bool // the columns that have IPs
 }
 
@@ -162,26 +170,48 @@ func (s *section) hasSwallowedRow(cell string, separator rune) bool {
 	return false
 }
 
+// hashValue matches the values that begin with #: a number, and the errors of spreadsheets, such as #N/A and #REF!.
+var hashValue = regexp.MustCompile(`^#(\d|N/?[AV]$|\S*[!?]$)`)
+
+func isCommentedOut(firstCell string) bool {
+	return strings.HasPrefix(firstCell, "#") && !hashValue.MatchString(firstCell)
+}
+
 func cellAt(cells []string, column int) string {
-	if column >= len(cells) {
+	if column < 0 || column >= len(cells) {
 		return ""
 	}
 	return strings.TrimSpace(cells[column])
 }
 
 func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
-	e := entry{Row: row, macText: cellAt(cells, s.mac[0])}
+	e := entry{Row: row, macText: cellAt(cells, s.mac[0]), shape: s.measureRow(cells)}
 	if len(s.name) > 0 {
 		name := strings.Join(strings.Fields(cellAt(cells, s.name[0])), " ")
 		e.Name = plaintext.Shorten(plaintext.Line(name), pool.MaxMACReservationName)
 		e.isNameGarbled = !utf8.ValidString(name)
 	}
-	// A separator in a cell without quotes moves the later cells into the wrong columns.
+	if isCommentedOut(cellAt(cells, 0)) {
+		e.fault = "it begins with #, and so is a comment"
+		if !isMachine(splitWords(strings.Join(cells, " "))) {
+			e.ignored = "it is a comment"
+		}
+		return e, nil
+	}
 	if len(cells) > len(s.titles) && slices.ContainsFunc(cells[len(s.titles):], func(cell string) bool { return !isBlank(cell) }) {
-		e.fault = "it has more cells than the header; put each cell that contains the separator in quotes"
+		e.fault = faultMoreCells
 		return e, nil
 	}
 	e.macs = findMACs(splitWords(e.macText))
+	if len(s.network) > 0 {
+		e.network = cellAt(cells, s.network[0])
+	}
+	for _, column := range s.state {
+		e.ended = cmp.Or(e.ended, findEnd(s.folded[column], fold(cellAt(cells, column))))
+	}
+	if s.isOfKea() {
+		s.readLease(&e, cells, o.Now)
+	}
 	for _, column := range s.otherMAC {
 		if macs := findMACs(splitWords(cellAt(cells, column))); len(macs) > 0 && !slices.Equal(macs, e.macs) {
 			e.doubt = fmt.Sprintf("the column %s has another MAC address, which is not read; give each interface its own row", s.listTitles([]int{column}))

@@ -84,6 +84,8 @@ func parseIP(word string) (_ netip.Addr, isIP bool) {
 	return addr.WithZone("").Unmap(), err == nil
 }
 
+func isMachine(words []string) bool { return hasIP(words) && len(findMACs(words)) > 0 }
+
 func hasIP(words []string) bool {
 	return slices.ContainsFunc(words, func(word string) bool {
 		_, isIP := parseIP(word)

@@ -9,7 +9,9 @@ import (
 	"io"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -46,11 +48,16 @@ commas, semicolons or tabs, in UTF-8, or in UTF-16 with a byte order mark. impor
 finds the columns by their titles, such as "MAC address" and "IP address".
 
 In a file without a header, such as the configuration of dnsmasq or the output of
-"ip neigh", each line needs one MAC address and at most one IPv4 address. Entries of
-several lines, as in dhcpd.leases, cannot be read.
+"ip neigh", each line needs one MAC address and at most one IPv4 address. A file
+with entries of several lines, such as dhcpd.leases, is refused, and the error says
+what to import instead.
 
-Rows with the same MAC address are merged. Prefix lengths, masks and link-local IPs
-are dropped. Each row that is skipped or doubtful is named on standard error.
+Rows that are commented out, or marked as disabled or expired, are skipped. In a
+lease file of Kea, the last row of each IP counts, unless that lease has ended.
+
+Rows with the same MAC address are merged, and IPv4 addresses come first. Prefix
+lengths, masks and link-local IPs are dropped. Each row that is skipped or doubtful
+is named on standard error.
 
 import prints no manifest and exits with 1 if the list is ambiguous, gives one IP to
 two MAC addresses, or has more than 4,096 MAC addresses or four IPs for one.
@@ -103,6 +110,7 @@ func runImport(cmd *cobra.Command, f importFlags) error {
 	if err != nil {
 		return err
 	}
+	options.Now = time.Now()
 	list, err := machinelist.Read(data, options)
 	reportRemarks(cmd.ErrOrStderr(), list)
 	if err != nil {
@@ -131,7 +139,7 @@ func readList(file string, stdin io.Reader) ([]byte, error) {
 // reportRemarks prints the rows that need attention last, because thousands can lie outside --cidr.
 func reportRemarks(errOut io.Writer, list machinelist.List) {
 	w := bufio.NewWriter(errOut)
-	for _, r := range list.Outside {
+	for _, r := range slices.Concat(list.Outside, list.Ignored) {
 		fmt.Fprintf(w, "note: %s is skipped: %s\n", r.Row, r.Why)
 	}
 	for _, r := range list.Skipped {
@@ -152,6 +160,9 @@ func summarizeList(list machinelist.List) string {
 	}
 	if n := len(list.Outside); n > 0 {
 		text += " Skipped " + output.Count(n, "row") + " outside --cidr."
+	}
+	if n := len(list.Ignored); n > 0 {
+		text += " Skipped " + output.Count(n, "row") + " without a current machine."
 	}
 	if n := len(list.Skipped); n > 0 {
 		text += " Skipped " + output.Count(n, "unusable row") + "; Allod does not protect the IPs of such machines."
