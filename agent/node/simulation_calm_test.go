@@ -104,7 +104,7 @@ func (w *world) hasFreeIP(p pod, i *iface) bool {
 	hasTheClaim := func(u *use) bool {
 		return u.sandbox.pod.uid != p.uid && templates[u.sandbox.pod.name].hasClaim && u.ifName == i.name
 	}
-	if t.hasClaim && i.name == "net1" && slices.ContainsFunc(w.judge.uses, hasTheClaim) {
+	if w.isExcluded(p, i) || (t.hasClaim && i.name == "net1" && slices.ContainsFunc(w.judge.uses, hasTheClaim)) {
 		return false
 	}
 	for h := range w.listHolds(p, i) {

@@ -345,7 +345,9 @@ func (f podCache) Node(ctx context.Context, name string) (kube.Meta, error) {
 	return kube.Meta{UID: name}, err
 }
 
-func (podCache) Namespace(context.Context, string) (kube.Meta, error) { return kube.Meta{}, nil }
+func (podCache) Namespace(context.Context, string) (kube.Meta, error) {
+	return kube.Meta{Labels: map[string]string{"team": "own"}}, nil
+}
 
 func (f podCache) Pods() []kube.PodState {
 	return f.SelectPods(func(kube.PodState) bool { return true })

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/allod/allod/ipam/datastore"
@@ -27,6 +28,11 @@ var hostChoices = map[string]map[string]netip.Addr{
 	podWithMAC: {"first": netip.MustParseAddr("10.1.0.13"), "second": netip.MustParseAddr("10.1.0.14")},
 }
 
+const otherTeam = "team=other"
+
+// hostSelectors has the namespaceSelector of a host, by the argument of the step. The namespace has the label team=own.
+var hostSelectors = map[string]string{"second": "team=own", "closed-first": otherTeam}
+
 var macOf = map[string]string{vmName: "02:00:00:00:00:01", podWithMAC: "02:00:00:00:00:02"}
 
 // host is what the judge knows of a host.
@@ -34,14 +40,15 @@ type host struct {
 	addr     netip.Addr // zero if it is not listed
 	editedAt time.Time
 	had      []netip.Addr // all that it has ever had
+	isClosed bool         // its selector excludes the namespace
 }
 
 // setHost lists, changes or removes the host of the VM or of the pod.
 func (w *world) setHost(owner, choice string) {
-	addr, table := hostChoices[owner][choice], w.mem.Store().Reservations
-	w.hosts[owner] = host{addr, time.Now(), append(w.hosts[owner].had, addr)}
+	addr, table := hostChoices[owner][strings.TrimPrefix(choice, "closed-")], w.mem.Store().Reservations
+	w.hosts[owner] = host{addr, time.Now(), append(w.hosts[owner].had, addr), hostSelectors[choice] == otherTeam}
 	e, err := table.Get(w.ctx, owner)
-	e.Value = pool.Reservation{Name: owner, Hosts: []pool.MACReservation{{MAC: macOf[owner], Addrs: []netip.Addr{addr}}}}
+	e.Value = pool.Reservation{Name: owner, NamespaceSelector: hostSelectors[choice], Hosts: []pool.MACReservation{{MAC: macOf[owner], Addrs: []netip.Addr{addr}}}}
 	switch isStored := !errors.Is(err, datastore.ErrNotFound); {
 	case isStored && addr.IsValid():
 		_, err = table.Update(w.ctx, e)
@@ -54,6 +61,21 @@ func (w *world) setHost(owner, choice string) {
 	}
 	w.must(err)
 	w.readRecords()
+}
+
+// openHosts lets the namespace have the hosts that exclude it, also those that a restore has brought back.
+func (w *world) openHosts() {
+	for _, owner := range []string{vmName, podWithMAC} {
+		if e, _ := w.mem.Store().Reservations.Get(w.ctx, owner); e.Value.NamespaceSelector == otherTeam || w.hosts[owner].isClosed {
+			w.setHost(owner, "first")
+		}
+	}
+}
+
+// isExcluded reports whether the host of an interface keeps it from starting. It does not stop a guest that has its address.
+func (w *world) isExcluded(p pod, i *iface) bool {
+	source := w.findInterfaceOfGuest(p, i.name)
+	return w.findHost(p, i).isClosed && (source == nil || source.isForeign)
 }
 
 // findHost returns the host of an interface, or the zero value.
@@ -75,11 +97,14 @@ func (w *world) isKnown(h host, s *sandbox) bool {
 	return h.addr.IsValid() && s.created.Sub(h.editedAt) > maxLag && w.calm.harm != endsCalm
 }
 
-// checkGotIPOfHost fails if an interface starts with another address than its host has. checkLease and checkGotIPOfGuest judge an
-// interface whose running guest has its address from Allod.
+// checkGotIPOfHost fails if an interface starts with another address than its host has, or although that excludes it. checkLease
+// and checkGotIPOfGuest judge an interface whose running guest has its address from Allod.
 func (w *world) checkGotIPOfHost(s *sandbox, i *iface) {
 	h, source := w.findHost(s.pod, i), w.findInterfaceOfGuest(s.pod, i.name)
 	hasLostGuest := s.pod.launcher != nil && s.pod.launcher.MigrationUID != "" && w.findSandboxOfGuest() == nil
+	if w.isKnown(h, s) && !hasLostGuest && w.isExcluded(s.pod, i) {
+		w.fail(wrongIP, h.addr.String(), "%s of %s has got %v, and its host excludes the namespace", i.name, s, i.addrs)
+	}
 	if w.isKnown(h, s) && !hasLostGuest && (source == nil || source.isForeign) && !slices.Contains(i.addrs, h.addr) {
 		w.fail(wrongIP, h.addr.String(), "%s of %s has got %v, and its host has %s", i.name, s, i.addrs, h.addr)
 	}

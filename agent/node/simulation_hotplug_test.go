@@ -131,7 +131,7 @@ func (w *world) reserve(c *nic) {
 	if _, isListed := w.hosts[c.mac]; isListed {
 		return
 	}
-	w.hosts[c.mac] = host{c.addrs[0], time.Now(), c.addrs[:1]}
+	w.hosts[c.mac] = host{addr: c.addrs[0], editedAt: time.Now(), had: c.addrs[:1]}
 	_, err := w.mem.Store().Reservations.Create(w.ctx, c.link, pool.Reservation{Name: c.link, Hosts: []pool.MACReservation{{MAC: c.mac, Addrs: c.addrs}}})
 	w.must(err)
 	w.readRecords()

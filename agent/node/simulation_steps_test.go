@@ -154,7 +154,7 @@ var stepKinds = []stepKind{
 	{"create-foreign", 4, false, []argument{foreignPods, slices.Concat(aPod, argument{vmName}), aNode}, func(w *world, a []string) { w.createForeignPod(a[0], a[1], a[2]) }},
 	{"delete-foreign", 1, false, []argument{foreignPods}, func(w *world, a []string) { w.evict(func(p pod) bool { return p.name == a[0] }) }},
 	{"rename", 1, false, []argument{slices.Sorted(maps.Keys(renamedNetworks))}, func(w *world, a []string) { w.renames[renamedNetworks[a[0]]]++ }},
-	{"set-host", 4, false, []argument{{vmName, podWithMAC}, {"first", "second", "none"}}, func(w *world, a []string) { w.setHost(a[0], a[1]) }},
+	{"set-host", 4, false, []argument{{vmName, podWithMAC}, {"first", "second", "closed-first", "none"}}, func(w *world, a []string) { w.setHost(a[0], a[1]) }},
 	{"write-usage", 4, false, nil, func(w *world, _ []string) { w.writeUsage() }},
 	{"relist", 2, true, []argument{aMachine}, func(w *world, a []string) {
 		if p := w.processOf(a[0]); p != nil {

@@ -320,6 +320,7 @@ func (w *world) heal() {
 		*p.link = link{}
 	}
 	w.enablePools()
+	w.openHosts()
 	w.evict(func(p pod) bool {
 		isDeclaredDead := slices.ContainsFunc(w.judge.uses, func(u *use) bool { return u.isForfeit && u.sandbox.pod.uid == p.uid })
 		// A foreign pod rightly withholds an unrecorded address, and these pools have none to spare.

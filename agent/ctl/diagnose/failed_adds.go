@@ -150,7 +150,8 @@ func (f HealthFacts) explainFailure(pod pendingPod) Finding {
 var adviceForReservedIP = map[problem.Code]string{
 	problem.AddressInUse: "If the owner has the same MAC address, as a copied VM does, give this interface another one, and restart it. " +
 		"Otherwise give the owner or the MAC reservation another IP. To see the owner:",
-	problem.AddressNotAllowed: "Correct the IP in spec.hosts of that IPReservation. To list the pools and their ranges:",
+	problem.AddressNotAllowed: "If that IPReservation is for other namespaces, give this interface another MAC address, or correct the selector. " +
+		"Otherwise correct the IP in its spec.hosts. To list the pools and their ranges:",
 }
 
 // suggestDefinitions names the networks with this name in any namespace, or else all that use Allod.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/internal/snapshot"
@@ -53,6 +54,11 @@ func (k requestCase) explainNextStart(interfaces []interfaceCase) (all findings,
 			continue
 		}
 		start := k.predictNextStart(i)
+		if refusal := k.findRefusal(i.request, start); refusal != "" {
+			all.add("the next start will fail: "+refusal, "")
+			afterRestart = survivesNot
+			continue
+		}
 		for _, at := range i.places {
 			next := start.findIP(at.Addr)
 			if f := k.explainMAC(i.request.Sent.IfName, at); f.What != "" {
@@ -99,6 +105,19 @@ func isAmongEntries(addr netip.Addr, entries []pool.MACEntry) bool {
 
 func compareWithEntry(ifName string, addr netip.Addr, e pool.MACEntry) string {
 	return fmt.Sprintf("interface %s has %s, and not %s, which IPReservation %s reserves for its MAC address %s", ifName, addr, e.Addr, e.Reservation, e.MAC)
+}
+
+// findRefusal says why a start is refused an IP that is kept for it, or one that is reserved for other namespaces, or returns "".
+func (k requestCase) findRefusal(r podrequest.Request, start nextStart) string {
+	if start.refusal != nil {
+		return fmt.Sprintf("%s is kept for interface %s, but %s", start.refusal.Addr, r.Sent.IfName, start.refusal.Verdict.Reason.For(problem.KubectlPlugin))
+	}
+	for _, ip := range start.decision.IPs {
+		if why := permit.FindExclusion(k.s.In(r.AddressSpace).Reservations, ip.Addr, r.Namespace); why != "" {
+			return fmt.Sprintf("interface %s asks for %s, but %s", r.Sent.IfName, ip.Addr, why)
+		}
+	}
+	return ""
 }
 
 // explainReservation compares an address with the MAC reservation of its interface, whose next start gets the IP next. It

@@ -145,6 +145,27 @@ func TestKeptIPThatBelongsToANodeDoesNotSurviveARestart(t *testing.T) {
 	expectWords(t, s, "vm/app", "survive a restart: no", "a new start would not get this IP")
 }
 
+func TestNextStartInANamespaceThatTheReservationExcludes(t *testing.T) {
+	for name, tt := range map[string]struct{ reserved, annotations string }{
+		"it has the IP":   {reserved: "10.1.0.21"},
+		"it has another":  {reserved: "10.1.0.6"},
+		"it names the IP": {reserved: "10.1.0.21", annotations: "ipam.allod.io/ipAddrs: 10.1.0.21"},
+	} {
+		for _, kind := range []string{"pod", "vm"} {
+			t.Run(name+", "+kind, func(t *testing.T) {
+				s := newLANStage(t)
+				s.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms},
+					spec: {namespaceSelector: team=a, hosts: [{mac: "` + testMAC + `", addresses: [` + tt.reserved + `]}]}`)
+				s.putOwner(kind, tt.annotations, true)
+				s.PutYAML("apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {team: b}}")
+				expectWords(t, s, kind+"/app", "next start will fail", "does not select namespace shop", "!takes effect", "!survive a restart: yes")
+				s.PutYAML("apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {team: a}}")
+				expectWords(t, s, kind+"/app", "!next start will fail")
+			})
+		}
+	}
+}
+
 func TestMACAddresses(t *testing.T) {
 	const otherMAC, conflict, unseen = "02:00:00:00:00:0b", "but that IP is reserved for", "where Allod cannot see it"
 	for name, tt := range map[string]struct {

@@ -3,6 +3,7 @@
 package explain
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 	"strings"
@@ -26,6 +27,7 @@ import (
 type nextStart struct {
 	facts    choice.InterfaceFacts
 	decision choice.Decision // zero if it refuses a kept IP
+	refusal  *choice.Refusal
 }
 
 // predictNextStart asks the packages that serve the ADD what they would know about the interface's addresses.
@@ -47,7 +49,9 @@ func (k requestCase) predictNextStart(i interfaceCase) (start nextStart) {
 	default:
 		start.facts.Request = r.Request
 	}
-	start.decision, _ = choice.Decide(start.facts)
+	var err error
+	start.decision, err = choice.Decide(start.facts)
+	start.refusal, _ = errors.AsType[*choice.Refusal](err)
 	return start
 }
 

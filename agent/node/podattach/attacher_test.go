@@ -43,7 +43,9 @@ func (c *oneCluster) ReadPod(ctx context.Context, namespace, name string) (kube.
 	return kube.PodState{Namespace: namespace, Name: name, Meta: pod}, err
 }
 
-func (*oneCluster) Namespace(context.Context, string) (kube.Meta, error) { return kube.Meta{}, nil }
+func (*oneCluster) Namespace(context.Context, string) (kube.Meta, error) {
+	return kube.Meta{Labels: map[string]string{"team": "own"}}, nil
+}
 
 func (*oneCluster) Node(context.Context, string) (kube.Meta, error) {
 	return kube.Meta{Labels: map[string]string{"zone": "own"}}, nil
@@ -62,11 +64,12 @@ func (c *oneCluster) InstanceWithTaps(ctx context.Context, namespace, name strin
 func newAttacher(t *testing.T, pod kube.Meta, reserved ...pool.MACReservation) Attacher {
 	store := memstore.New(memstore.Options{}).Store()
 	for name, spec := range map[string]pool.Spec{
-		"pods": {CIDR: netip.MustParsePrefix("10.0.0.8/32"), BlockSize: 32},
-		"six":  {CIDR: netip.MustParsePrefix("fd00::8/128"), BlockSize: 128},
-		"zone": {CIDR: netip.MustParsePrefix("10.3.0.0/24"), NodeSelector: "zone=other"},
-		"here": {CIDR: netip.MustParsePrefix("10.4.0.0/24"), NodeSelector: "zone=own", AssignmentMode: pool.Manual},
-		"off":  {CIDR: netip.MustParsePrefix("10.5.0.0/24"), AssignmentMode: pool.Manual, Disabled: true},
+		"pods":   {CIDR: netip.MustParsePrefix("10.0.0.8/32"), BlockSize: 32},
+		"six":    {CIDR: netip.MustParsePrefix("fd00::8/128"), BlockSize: 128},
+		"zone":   {CIDR: netip.MustParsePrefix("10.3.0.0/24"), NodeSelector: "zone=other"},
+		"here":   {CIDR: netip.MustParsePrefix("10.4.0.0/24"), NodeSelector: "zone=own", AssignmentMode: pool.Manual},
+		"theirs": {CIDR: netip.MustParsePrefix("10.6.0.0/24"), AssignmentMode: pool.Manual, NamespaceSelector: "team=other"},
+		"off":    {CIDR: netip.MustParsePrefix("10.5.0.0/24"), AssignmentMode: pool.Manual, Disabled: true},
 		"closed": {CIDR: netip.MustParsePrefix("10.2.0.0/24"), AssignmentMode: pool.Manual, Ranges: []pool.AddressRange{
 			{Name: "x", Addresses: []pool.Interval{"10.2.0.9"}}, {Name: "y", Addresses: []pool.Interval{"10.2.0.20"}},
 		}},

@@ -111,6 +111,9 @@ func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reserva
 // selectOnNetwork returns the entries that lie in the pools of r. A pool counts if its selectors admit the pod, also
 // while it cannot serve. Whatever stands in the way then fails the ADD, as for any static address, because a guest that
 // has its reserved IP must not get another one in silence.
+//
+// An entry that excludes the pod's namespace fails the ADD in that way too, whatever namespaces its pool selects. Such entries
+// come last, because the namespace may have a reservation of its own for the same MAC address.
 func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []pool.MACEntry) ([]pool.MACEntry, error) {
 	if len(entries) == 0 || len(r.Fixed) > 0 { // named addresses win, so the pools need not be read
 		return nil, nil
@@ -127,16 +130,28 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []pool.
 		}
 		maps.Copy(r.Node.Labels, labels)
 	}
-	var asTheyAre, asServing []pool.Pool
+	var asTheyAre, asServing, asOpen []pool.Pool
 	for _, p := range r.dropExcluded(pools) {
 		asTheyAre, asServing = append(asTheyAre, AsActive(p)), append(asServing, withoutObstacles(p))
+		open := withoutObstacles(p)
+		open.Spec.NamespaceSelector = ""
+		asOpen = append(asOpen, open)
 	}
-	return slices.DeleteFunc(entries, func(e pool.MACEntry) bool {
+	var admitting, excluding []pool.MACEntry
+	for _, e := range entries {
 		family := pool.FamilyOf(e.Addr)
 		request := r.ToSelect(family)
 		request.Link = pool.Link{} // A pool that the link cannot use is such an obstacle.
-		return r.Of(family).Count == 0 || (!hasPoolFor(e.Addr, asTheyAre, request) && !hasPoolFor(e.Addr, asServing, request))
-	}), nil
+		isOnNetwork := hasPoolFor(e.Addr, asTheyAre, request) || hasPoolFor(e.Addr, asServing, request)
+		switch isExcluded := e.ExcludesNamespace(r.Namespace) != ""; {
+		case r.Of(family).Count == 0:
+		case isExcluded && (isOnNetwork || hasPoolFor(e.Addr, asOpen, request)):
+			excluding = append(excluding, e)
+		case isOnNetwork:
+			admitting = append(admitting, e)
+		}
+	}
+	return append(admitting, excluding...), nil
 }
 
 // hasPoolFor reports whether addr lies in a pool that would serve the request with an automatic address, or with addr.

@@ -157,7 +157,11 @@ func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Alloca
 	pools, _ := s.listPools(ctx, datastore.Query{MayBeStale: true})
 	p, ok := inuse.FindPool(pools, h.Addr)
 	reservations, _ := s.Recorder.listReservations(ctx, datastore.Query{MayBeStale: true})
-	if !ok || permit.IsLeftToOthers(p, h.Addr, reservations) || !inuse.IsAdmitted(p, h.Addr, pod, s.node.agent.Host.NamespaceLabels(ctx, pod.Namespace)) {
+	if !ok || permit.IsLeftToOthers(p, h.Addr, reservations) {
+		return false
+	}
+	namespace := pool.Namespace{Name: pod.Namespace, Labels: s.node.agent.Host.NamespaceLabels(ctx, pod.Namespace)}
+	if !inuse.IsAdmitted(p, h.Addr, pod, namespace.Labels) || permit.FindExclusion(reservations, h.Addr, namespace) != "" {
 		return false
 	}
 	if !slices.Contains(pod.ListReported(), h.Addr) { // only the report tells the network

@@ -88,6 +88,10 @@ func TestMayOutlive(t *testing.T) {
 	own := newSpace(t)
 	must(t, own.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")), own.Recorder.Ledger.Put(with(entryOf("u2", "10.0.0.2"), inBlue)))
 	narrow := newSpace(t, func(s *pool.Spec) { s.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.3"}}} })
+	limited := newSpace(t)
+	hosts := []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{addr2}}}
+	_, err := limited.mem.Store().Reservations.Create(t.Context(), "vms", pool.Reservation{Name: "vms", Hosts: hosts, NamespaceSelector: "team=x"})
+	must(t, err)
 	added := heldBy("u1", "10.0.0.2")
 	reported := with(added, func(h *ipam.Allocation) { h.Slot = reportedSlot() })
 	for _, tt := range []struct {
@@ -99,6 +103,8 @@ func TestMayOutlive(t *testing.T) {
 		{"from an ADD", closed, added, true},
 		{"from a report", open, reported, true},
 		{"from a report, in another team's pool", closed, reported, false},
+		{"from an ADD, reserved for another team", limited, added, true},
+		{"from a report, reserved for another team", limited, reported, false},
 		{"from an ADD, outside the ranges", narrow, added, true},
 		{"from a report, outside the ranges", narrow, reported, false},
 		{"another sandbox has it", taken, added, false},

@@ -33,8 +33,8 @@ import (
 // ADD. Row 1 finds an unrecorded IP only if the source's report is known.
 //
 // An IP that is not held must then be allocated. That fails the ADD if the IP has an owner, which can be another interface of
-// the running guest or another IPAMClaim, if it is reserved for another MAC address, or if its pool is disabled. A held IP stays
-// also in a disabled pool.
+// the running guest or another IPAMClaim, if it is reserved for another MAC address or for other namespaces, or if its pool is
+// disabled. A held IP stays also in a disabled pool.
 //
 // The error is a *Refusal.
 func Decide(f InterfaceFacts) (d Decision, _ error) {

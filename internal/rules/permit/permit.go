@@ -73,6 +73,7 @@ const (
 	OutsideRanges
 	Reserved
 	OfOtherMAC
+	OfOtherNamespace
 )
 
 // Verdict is the answer of [Request.Judge]. The zero value grants the address.
@@ -100,6 +101,10 @@ func (r Request) Judge(p pool.Pool, addr netip.Addr, way Way) Verdict {
 			advice = problem.Textf(`; if the pool is for the pod network, set its spec.podNetwork to true, and otherwise run "%s"`, release)
 		case rule.cause == OutsideRanges:
 			advice = problem.Plain("; request an address of the ranges, or add this one to spec.ranges")
+		case rule.cause == OfOtherNamespace && way == Static:
+			advice = problem.Plain("; give this interface another MAC address, or let the selector match the namespace")
+		case rule.cause == OfOtherNamespace && way == KeptStatic:
+			advice = problem.Textf(`; let the selector match the namespace, or give this interface another MAC address and run "%s"`, release)
 		case outcome == Refused && way == Static:
 			advice = problem.Plain("; request another address")
 		case outcome == Refused && way == KeptStatic:

@@ -57,6 +57,15 @@ func TestJudge(t *testing.T) {
 			r.MAC, r.Reservations = mac, []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{MAC: "own", Addrs: addrs}}}}
 		}
 	}
+	limited := func(mac string, selectors ...string) func(*Request) {
+		return func(r *Request) {
+			withHosts(mac)(r)
+			hosts := r.Reservations[0].Hosts
+			for _, selector := range selectors {
+				r.Reservations = append(r.Reservations, pool.Reservation{Name: "limited", Hosts: hosts, NamespaceSelector: selector})
+			}
+		}
+	}
 	for name, tt := range map[string]struct {
 		addr string
 		set  func(*Request)
@@ -80,6 +89,11 @@ func TestJudge(t *testing.T) {
 		"its own host's":                  {"10.0.0.2", withHosts("own"), [6]Outcome{a, g, g, g, g, g}},
 		"another host's":                  {"10.0.0.2", withHosts("other"), [6]Outcome{a, r, g, g, g, g}},
 		"a host's, without a MAC":         {"10.0.0.2", withHosts(""), [6]Outcome{a, r, g, g, g, g}},
+		"a host's, for its namespace":     {"10.0.0.2", limited("own", "!team"), [6]Outcome{a, g, g, g, g, g}},
+		"a host's, for other namespaces":  {"10.0.0.2", limited("own", "!team", "team"), [6]Outcome{a, r, r, r, g, g}},
+		"that, with another MAC":          {"10.0.0.2", limited("other", "team"), [6]Outcome{a, r, r, r, g, g}},
+		"a host's, with a bad selector":   {"10.0.0.2", limited("own", "a && b"), [6]Outcome{a, r, r, r, g, g}},
+		"beside a limited host":           {"10.0.0.7", limited("own", "team"), [6]Outcome{g, g, g, g, g, g}},
 		"the broadcast address":           {"10.0.0.63", func(r *Request) { r.Segment = true }, [6]Outcome{a, r, g, g, g, g}},
 		"that of its block":               {"10.0.0.7", func(r *Request) { r.Segment, r.BlockMask = true, true }, [6]Outcome{a, r, g, g, g, g}},
 		"the last of a routed prefix":     {"10.0.0.63", func(r *Request) { r.SpareLast = true }, [6]Outcome{a, g, g, g, g, g}},

@@ -36,6 +36,8 @@ var rules = []rule{
 	{Spare, checkSpare, map[Way]Outcome{Automatic: Another}, skipSpare},
 	{OfNode, checkNodes, map[Way]Outcome{Automatic: Another, Static: Refused, Kept: Refused, KeptStatic: Refused}, skipHost},
 	{OfOtherMAC, checkOtherMAC, map[Way]Outcome{Static: Refused}, nil},
+	// A kept address is refused whatever the MAC address is. Otherwise a copied VM would keep it by changing its own.
+	{OfOtherNamespace, checkOtherNamespace, map[Way]Outcome{Static: Refused, Kept: Refused, KeptStatic: Refused}, nil},
 	{OutsideRanges, checkInRanges, map[Way]Outcome{Static: Refused}, nil},
 	{Reserved, checkReserved, map[Way]Outcome{Automatic: Another}, nil},
 }
@@ -218,6 +220,21 @@ func skipHost(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
 func checkOtherMAC(r Request, _ pool.Pool, addr netip.Addr) string {
 	if other, exists := pool.FindOtherMAC(r.Reservations, addr, r.MAC); exists {
 		return fmt.Sprintf("it is reserved for %s", other)
+	}
+	return ""
+}
+
+func checkOtherNamespace(r Request, _ pool.Pool, addr netip.Addr) string {
+	return FindExclusion(r.Reservations, addr, r.Namespace)
+}
+
+// FindExclusion returns why a MAC reservation keeps addr from a namespace, or "". If several list addr, each must select the
+// namespace, so that a second list cannot open the addresses of the first.
+func FindExclusion(reservations []pool.Reservation, addr netip.Addr, n pool.Namespace) string {
+	for _, e := range pool.ListEntriesOfAddr(reservations, addr) {
+		if why := e.ExcludesNamespace(n); why != "" {
+			return fmt.Sprintf("IPReservation %s keeps it from this namespace: %s", e.Reservation, why)
+		}
 	}
 	return ""
 }

@@ -32,6 +32,15 @@ var _ = Describe("The protecting policies", Ordered, func() {
 		Eventually(ctx, w.run).WithArguments(olderCRD).Should(ContainSubstring("pool routed would lose"))
 	})
 
+	It("refuse an older CRD while a reservation has a namespaceSelector", func(ctx SpecContext) {
+		const reservation = `{"apiVersion": "ipam.allod.io/v1alpha1", "kind": "IPReservation", "metadata": {"name": "vms"},
+			"spec": {"namespaceSelector": "team=a", "hosts": [{"mac": "02:00:00:00:00:01", "addresses": ["10.9.0.9"]}]}}`
+		w.run(ctx, "echo '"+reservation+"' | kubectl create -f -")
+		Eventually(ctx, w.run).WithArguments(olderCRD).Should(ContainSubstring("reservation vms would lose settings in spec.namespaceSelector"))
+		w.run(ctx, `kubectl patch ipreservations.ipam.allod.io vms --type merge -p '{"spec":{"namespaceSelector":null}}'`)
+		Eventually(ctx, w.run).WithArguments(olderCRD).ShouldNot(ContainSubstring("reservation vms"))
+	})
+
 	It("keep that field in helm rollback, and on the manual's way back", func(ctx SpecContext) {
 		Expect(w.run(ctx, "! "+helm+"rollback allod 1 --no-hooks 2>&1")).To(ContainSubstring("crds.enabled=false"))
 		w.run(ctx, newer)
