@@ -150,7 +150,8 @@ func (c ClusterEditor) rehearseObjects(ctx context.Context, before snapshot.Snap
 		predicted, err := checkRulesBetweenObjects(before.In(space), objects)
 		pools, errs = append(pools, predicted...), append(errs, err)
 	}
-	errs = append(errs, checkNoListIsReplaced(before.AllReservations(), reservationsAfter(snapshot.Snapshot{}, objects)))
+	stored, applied := before.AllReservations(), reservationsAfter(snapshot.Snapshot{}, objects)
+	errs = append(errs, checkNoListIsReplaced(stored, applied), checkNoSelectorIsDropped(stored, applied))
 	var done []Applied
 	for _, o := range objects {
 		a, err := c.writeObject(ctx, c.DryRunTables(), o)

@@ -57,7 +57,8 @@ An object is replaced as a whole: a field that the manifest leaves out goes back
 its default. Objects that no manifest names stay as they are. Labels, annotations and
 status in a manifest are ignored; those of the stored object stay. --dry-run lists
 each field that would change, with its old and its new value. apply refuses to replace
-MAC reservations by a list that shares neither a MAC address nor an IP with them.
+MAC reservations by a list that shares neither a MAC address nor an IP with them,
+or that lacks their namespaceSelector.
 
 On Kubernetes apply also activates the pools, and updates the labels of the affected blocks.
 It warns if a pool with IPs in use loses its tunnel, its NAT or its use for pods, and if a pool

@@ -29,6 +29,7 @@ import (
 type importFlags struct {
 	files, cidrs []string
 	name, format string
+	selector     string
 	options      machinelist.Options
 }
 
@@ -63,7 +64,7 @@ import prints no manifest and exits with 1 if the list is ambiguous, gives one I
 two MAC addresses, or has more than 4,096 MAC addresses or four IPs for one.
 A file may have 64 MiB and 500,000 lines.`,
 		Example: fmt.Sprintf(`  %[1]s import -f RVTools_tabvNetwork.csv --cidr 192.168.10.0/24 > imported.yaml
-  %[1]s import -f plan.csv --ip-column "New IP" --name servers > servers.yaml
+  %[1]s import -f plan.csv --ip-column "New IP" --name shop --namespace-selector team=shop > shop.yaml
   ip neigh | %[1]s import -f -`, program),
 		Args: cli.NoArgs("import takes its file with -f"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return runImport(cmd, f) },
@@ -72,6 +73,7 @@ A file may have 64 MiB and 500,000 lines.`,
 	flags.StringArrayVarP(&f.files, "filename", "f", nil, "file with the list, - for standard input (required)")
 	flags.StringSliceVar(&f.cidrs, "cidr", nil, "keep only the IPs in this subnet (repeatable)")
 	flags.StringVar(&f.name, "name", "imported", "name of the IPReservation")
+	flags.StringVar(&f.selector, "namespace-selector", "", "label selector for the namespaces that may use the MAC reservations (default all)")
 	flags.StringVar(&f.options.MACColumn, "mac-column", "", "title of the column with the MAC addresses")
 	flags.StringArrayVar(&f.options.IPColumns, "ip-column", nil, "title of a column with the IPs (repeatable)")
 	flags.StringVar(&f.options.NameColumn, "name-column", "", "title of the column with the machines' names")
@@ -106,6 +108,9 @@ func runImport(cmd *cobra.Command, f importFlags) error {
 	if err != nil {
 		return config.UsageError{Err: err}
 	}
+	if cmd.Flags().Changed("namespace-selector") && strings.TrimSpace(f.selector) == "" {
+		return config.UsageError{Err: errors.New("--namespace-selector is empty, so it would select every namespace; give it a value, or leave it out")}
+	}
 	data, err := readInterruptibly(cmd.Context(), func() ([]byte, error) { return readList(f.files[0], cmd.InOrStdin()) })
 	if err != nil {
 		return err
@@ -116,7 +121,10 @@ func runImport(cmd *cobra.Command, f importFlags) error {
 	if err != nil {
 		return err
 	}
-	reservation := v1alpha1.FromReservation(pool.Reservation{Name: f.name, Hosts: list.Machines})
+	reservation := v1alpha1.FromReservation(pool.Reservation{Name: f.name, Hosts: list.Machines, NamespaceSelector: f.selector})
+	if err := reservation.Validate(); err != nil { // all but the selector has been checked
+		return config.UsageError{Err: fmt.Errorf("--namespace-selector: %w", err)}
+	}
 	if err := output.Format(f.format).Write(cmd.OutOrStdout(), reservation, nil); err != nil {
 		return err
 	}

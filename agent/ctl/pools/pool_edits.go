@@ -122,6 +122,26 @@ func checkNoListIsReplaced(stored, applied []pool.Reservation) error {
 	return errors.Join(errs...)
 }
 
+// checkNoSelectorIsDropped refuses MAC reservations without a namespaceSelector in place of ones that have it, as a second import
+// without that flag makes. A warning would come after other namespaces have got access to the IPs.
+func checkNoSelectorIsDropped(stored, applied []pool.Reservation) error {
+	var errs []error
+	for _, r := range stored {
+		isOpened := func(next pool.Reservation) bool {
+			return next.Name == r.Name && len(next.Hosts) > 0 && next.NamespaceSelector == ""
+		}
+		if r.NamespaceSelector == "" || !slices.ContainsFunc(applied, isOpened) {
+			continue
+		}
+		lift := problem.KubectlCommand(`patch ipreservations.ipam.allod.io %s --type merge -p '{"spec":{"namespaceSelector":null}}'`, r.Name)
+		errs = append(errs, cli.WithSteps(
+			fmt.Errorf("%s: it would lose its namespaceSelector %q, and every namespace could take its IPs", store.Ref{Kind: store.KindReservation, Name: r.Name}, r.NamespaceSelector),
+			problem.Textf(`to keep the limit, add spec.namespaceSelector to the manifest; "%s" has the flag --namespace-selector`, problem.OwnCommand("import")),
+			problem.Textf("to lift it, first run: %s", lift)))
+	}
+	return errors.Join(errs...)
+}
+
 // warnOfDroppedIPs warns about the IPs that lose their MAC reservations. apply replaces an object as a whole, and a new
 // export lacks each machine that is switched off. It also lacks the CIDRs that were added by hand.
 func warnOfDroppedIPs(done []Applied, before, after []pool.Reservation) {

@@ -193,3 +193,21 @@ func TestImportThatReplacesCIDRsIsWarnedOf(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondListKeepsTheSelector(t *testing.T) {
+	hosts := []pool.MACReservation{{MAC: "02:00:00:00:00:0a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}}
+	stored := []pool.Reservation{{Name: "limited", Hosts: hosts, NamespaceSelector: "team=a"}, {Name: "open", Hosts: hosts}}
+	for name, tt := range map[string]struct {
+		applied   pool.Reservation
+		isRefused bool
+	}{
+		"without it":        {pool.Reservation{Name: "limited", Hosts: hosts}, true},
+		"with another":      {pool.Reservation{Name: "limited", Hosts: hosts, NamespaceSelector: "team=b"}, false},
+		"without any hosts": {pool.Reservation{Name: "limited"}, false},
+		"it never had one":  {pool.Reservation{Name: "open", Hosts: hosts}, false},
+	} {
+		if err := checkNoSelectorIsDropped(stored, []pool.Reservation{tt.applied}); (err != nil) != tt.isRefused {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
