@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -135,6 +136,20 @@ func (r *Reader) HolderState(ctx context.Context, o block.Owner) (vmipam.HolderS
 		return vmipam.Alive, err
 	}
 	return gc.HolderStateOf(lookup.Node(o.Node), lookup.Owners(holder)[0]), nil
+}
+
+// ReadVMOf reads the VM that a record names, and judges it as the collector does. It returns owner.Absent if neither the VM, its
+// instance, its pods nor its IPAMClaim exist, and owner.Terminating while the VM is being deleted.
+func (r *Reader) ReadVMOf(ctx context.Context, addr netip.Addr, record block.Slot) (owner.Presence, error) {
+	lookup, err := ownerlookup.Read(ctx, r.cfg, gc.HoldersOf(addr, record))
+	if err != nil {
+		return owner.Unknown, err
+	}
+	if lookup.IsVMDeleting(record.Active) {
+		return owner.Terminating, nil
+	}
+	_, vm := gc.PresenceOf(lookup, addr, record)
+	return vm, cmp.Or(lookup.VMFault(), lookup.KeeperFault())
 }
 
 // WatchArrivals returns a watch of the VMIs that migrate to a node, by namespace/name. A VMI leaves

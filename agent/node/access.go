@@ -24,9 +24,10 @@ var agentAccess = []auth.Access{
 	{Resource: "pods", Verbs: []string{"get", "list", "watch"}},
 	{Resource: "namespaces", Verbs: []string{"get", "list", "watch"}},
 	{Resource: "nodes", Verbs: []string{"get", "list", "watch"}},
-	// Only VMs need the next three.
+	// Only VMs need the next four.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindHandle).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	{Group: vmipam.Group, Resource: vmipam.Instances, Verbs: []string{"get", "list", "watch"}, Optional: true},
+	{Group: vmipam.Group, Resource: ownerlookup.VMResource.Resource, Verbs: []string{"get"}, Optional: true},
 	{Group: vmipam.Group, Resource: "kubevirts", Verbs: []string{"list"}, Optional: true},
 	// Only pods that name a LAN pool, or fixed addresses on several networks, and reports without a record need the next one.
 	// Only the agents of the previous release list. Without that verb they would put a LAN's IP on eth0 during a rolling upgrade.

@@ -73,12 +73,15 @@ func (a *agentAdd) WaitForNewPool(ctx context.Context, err error) bool {
 func (a *agentAdd) WaitForEndingHolder(ctx context.Context, refusal error) bool {
 	refused, isHeld := errors.AsType[*block.OccupiedError](refusal)
 	wait := &a.holderWait
-	if !isHeld || apiclient.IsOutage(refusal) || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) || !a.isEnding(ctx, refused.By) {
+	if !isHeld || apiclient.IsOutage(refusal) || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) || !a.isEnding(ctx, refused.Hold) {
 		return false
 	}
-	pod := a.request.Pod
-	a.space.log.InfoContext(ctx, "a pod waits for its IP address, because the pod that has it is ending",
-		"addr", refused.Addr, "namespace", pod.Namespace, "pod", pod.Name, "owner", "pod "+refused.By.PodName())
+	pod, holder := a.request.Pod, "pod "+refused.By.PodName()
+	if refused.IsOfVM {
+		holder = "VM " + refused.By.Namespace + "/" + refused.By.VM
+	}
+	a.space.log.InfoContext(ctx, "a pod waits for its IP address, because its holder is ending",
+		"addr", refused.Addr, "namespace", pod.Namespace, "pod", pod.Name, "owner", holder)
 	if wait.isReloadPending == nil {
 		wait.isReloadPending = a.backend.watchReload()
 	}
@@ -88,10 +91,12 @@ func (a *agentAdd) WaitForEndingHolder(ctx context.Context, refusal error) bool 
 	return isWanted
 }
 
-// isEnding reports whether the pod of o is being deleted, gone or finished, on a node that can still stop it.
-func (a *agentAdd) isEnding(ctx context.Context, o block.Owner) bool {
+// isEnding reports whether the holder is a VM that is being deleted, or a pod that is being deleted, gone or finished, on a node
+// that can still stop it.
+func (a *agentAdd) isEnding(ctx context.Context, h block.Hold) bool {
+	o := h.By
 	if o.PodUID == "" || o.Node == "" {
-		return false
+		return h.IsOfVM
 	}
 	ctx, cancel := a.backend.server.WithRequestTimeout(ctx)
 	defer cancel()
@@ -124,7 +129,7 @@ func (a *agentAdd) awaitEnd(ctx context.Context, h block.Hold, deadline time.Tim
 	return true
 }
 
-// hasEnded finds out with one read whether h has ended.
+// hasEnded finds out whether h has ended. For a pod that takes one read.
 func (a *agentAdd) hasEnded(ctx context.Context, h block.Hold) (hasEnded, isKnown bool) {
 	ctx, cancel := a.backend.server.WithRequestTimeout(ctx)
 	defer cancel()
@@ -141,6 +146,10 @@ func (a *agentAdd) hasEnded(ctx context.Context, h block.Hold) (hasEnded, isKnow
 	record, err := a.space.served.IPAM.AssignmentAttributes(ctx, h.Addr)
 	if err != nil && !errors.Is(err, ipam.ErrNotAllocated) {
 		return false, false
+	}
+	if h.IsOfVM && record.Active == h.By { // The IPAMClaim of a VM goes a moment after the VM.
+		vm, err := a.backend.cluster.live.ReadVMOf(ctx, h.Addr, record.Slot)
+		return vm != owner.Terminating && vm != owner.Waiting, err == nil
 	}
 	if slices.ContainsFunc(record.Sandboxes(), h.By.IsSamePodInterface) {
 		return false, true

@@ -40,7 +40,7 @@ func (k stepKind) harm() harm {
 	switch k.name {
 	case "crash-sandbox", "refuse-sandboxes", "relist", "restart":
 		return harmless
-	case "force-delete", "force-delete-stuck", "forget-dels", "slow-kubelet", "release":
+	case "force-delete", "force-delete-stuck", "force-delete-launchers", "forget-dels", "slow-kubelet", "release":
 		return delaysPod
 	}
 	if k.isFault {
@@ -161,7 +161,7 @@ func (w *world) isKeptByForeignPod(at place) bool {
 func (w *world) listKept(p pod, i *iface) (addrs []netip.Addr) {
 	t := templates[p.name]
 	for at, s := range w.judge.records {
-		isOfOwner := (p.launcher != nil && s.OfVM()) || (s.IsSticky() && (s.Active.Pod == p.name || (t.hasClaim && s.Active.Keeper.IsClaim())))
+		isOfOwner := (p.launcher != nil && s.OfVM() && s.Active.VM == p.launcher.VMI) || (s.IsSticky() && (s.Active.Pod == p.name || (t.hasClaim && s.Active.Keeper.IsClaim())))
 		if isOfOwner && s.Active.IfName == i.name && s.Active.Network == w.nameOf(i.network) {
 			addrs = append(addrs, at.addr)
 		}
@@ -193,6 +193,7 @@ type addCall struct {
 	hasNetwork       bool         // the node has an address of the network
 	kept             []netip.Addr // what was kept for the interface before
 	hasOldName       bool         // the VM has an address of the network or of the interface under another network's name
+	succeedsVM       bool         // the address of its host is recorded for a VM that is replaced
 	otherMachines    int          // the machines that have answered the plugin's last probe
 	writesBefore     int
 	failedBefore     int // the length of by.failedWrites at the start
@@ -217,6 +218,7 @@ func (w *world) beginAdd(s *sandbox, i *iface) *addCall {
 	c.listHolds = func() map[hold]bool { return w.listHolds(s.pod, i) }
 	c.released, c.holds = maps.Clone(w.calm.released), c.listHolds()
 	c.areHoldersEnding = len(c.holds) > 0 && w.countEnding(c.holds) == len(c.holds) && !w.isWithheldByCollector(c.holds)
+	c.succeedsVM = w.isOfPredecessor(w.judge.records[place{i.network.space, w.findHost(s.pod, i).addr}])
 	w.restartWaitIfFull(s, i)
 	for at, record := range w.judge.records {
 		isOfNetwork := at.space == i.network.space && i.network.contains(at.addr)

@@ -458,7 +458,7 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 			isOfOtherSpace := r.Interface == "eth0" && at.space != "" && s.Active.IfName != "eth0"
 			return r.Addr == at.addr && r.Definition != foreignNetwork.definition && !isOfOtherSpace
 		})
-		return w.objects.vm.uid != "" && (len(guest.status) == 0 || isReported || mayBeLeased)
+		return w.objects.vm.uid != "" && !w.isOfPredecessor(s) && (len(guest.status) == 0 || isReported || mayBeLeased)
 	case w.isOfAnswer(at, s):
 		return true
 	case s.Type == block.LoadBalancer:

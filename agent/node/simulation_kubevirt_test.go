@@ -4,12 +4,15 @@
 
 package node_test
 
-// This file has KubeVirt, with one VM.
+// This file has KubeVirt, with one VM at a time.
 
 import (
 	"context"
 	"fmt"
+	"maps"
+	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/allod/allod/agent/kube"
@@ -24,19 +27,23 @@ const vmName = "vm"
 
 // virtualMachine is the VirtualMachine with its instance.
 type virtualMachine struct {
-	uid       string          // "" if it does not exist
-	instance  vmipam.Instance // zero while it is stopped
-	isRunning bool
-	network   *network // of its second interface, or nil
-	nics      []*nic
-	guestPod  string // the name of the launcher that has the guest
+	uid string // "" if it does not exist
+	// predecessors is the number of VMs that it has replaced. All have the same MAC addresses.
+	predecessors int
+	instance     vmipam.Instance // zero while it is stopped
+	isRunning    bool
+	network      *network // of its second interface, or nil
+	nics         []*nic
+	guestPod     string // the name of the launcher that has the guest
 }
+
+func (vm virtualMachine) name() string { return vmName + strings.Repeat("+", vm.predecessors) }
 
 // createLauncher creates a pod of the instance. The caller holds the mutex, as for all methods of the world here.
 func (w *world) createLauncher(onNode, migrationUID string) pod {
 	w.serial++
 	p := pod{name: fmt.Sprint("launcher-", w.serial), uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now()}
-	p.launcher = &vmipam.Launcher{VMI: vmName, VMIUID: w.objects.vm.instance.UID, MigrationUID: migrationUID}
+	p.launcher = &vmipam.Launcher{VMI: w.objects.vm.name(), VMIUID: w.objects.vm.instance.UID, MigrationUID: migrationUID}
 	p.launcher.Interfaces, p.wiring.nics = append([]string{"eth0"}, w.objects.vm.listLinks()...), w.objects.vm.nics
 	if on := w.objects.vm.network; on != nil {
 		p.wiring.asked = []*network{on}
@@ -58,7 +65,7 @@ func (w *world) startVM(onNode string) {
 		if o.vm.uid == "" {
 			o.vm.uid = fmt.Sprint("vm", w.serial)
 		}
-		o.vm.instance = vmipam.Instance{Namespace: namespace, Name: vmName, UID: fmt.Sprint("vmi", w.serial), VMUID: o.vm.uid, Node: onNode}
+		o.vm.instance = vmipam.Instance{Namespace: namespace, Name: o.vm.name(), UID: fmt.Sprint("vmi", w.serial), VMUID: o.vm.uid, Node: onNode}
 		o.vm.instance.MACs = o.vm.mapMACs()
 	})
 	p := w.createLauncher(onNode, "")
@@ -67,13 +74,42 @@ func (w *world) startVM(onNode string) {
 
 // stopVM deletes the instance and its pods.
 func (w *world) stopVM() {
-	w.editObjects(func(o *objects) { o.vm = virtualMachine{uid: o.vm.uid, network: o.vm.network, nics: o.vm.nics} })
+	w.editObjects(func(o *objects) {
+		o.vm = virtualMachine{uid: o.vm.uid, predecessors: o.vm.predecessors, network: o.vm.network, nics: o.vm.nics}
+	})
 	w.evict(func(p pod) bool { return p.launcher != nil })
 }
 
 func (w *world) deleteVM() {
 	w.stopVM()
 	w.editObjects(func(o *objects) { o.vm.uid = "" })
+}
+
+// replaceVM deletes the VM, whose launchers take a while to stop, and starts another one with its MAC addresses at once.
+func (w *world) replaceVM(onNode, while string) {
+	w.deleteSlowly(func(p pod) bool { return p.launcher != nil }, while)
+	w.deleteVM()
+	w.editObjects(func(o *objects) { o.vm.predecessors++ })
+	w.startVM(onNode)
+}
+
+// forceDeleteLaunchers removes the launchers that are being deleted, although their sandboxes still run.
+func (w *world) forceDeleteLaunchers() {
+	for _, p := range w.objects.pods {
+		if p.launcher != nil && p.isDeleting {
+			w.deletePod(p)
+		}
+	}
+}
+
+// isOfPredecessor reports whether a record names a VM that another one has replaced.
+func (w *world) isOfPredecessor(s block.Slot) bool {
+	return s.OfVM() && s.Active.VM != w.objects.vm.name()
+}
+
+// isBeingDeleted reports whether a replaced VM still exists. KubeVirt's finalizers keep it until its launchers are gone.
+func (o objects) isBeingDeleted(vm string) bool {
+	return vm != o.vm.name() && slices.ContainsFunc(slices.Collect(maps.Values(o.pods)), func(p pod) bool { return p.launcher != nil && p.launcher.VMI == vm })
 }
 
 // noteLauncher is called when the sandbox of a launcher has started or ended. A launcher gets no second sandbox.
@@ -147,6 +183,12 @@ func (w *world) endMigration(m vmipam.Migration, source, target pod) {
 }
 
 func (o objects) describeVM(who block.Owner) owner.VM {
+	switch {
+	case o.isBeingDeleted(who.VM):
+		return gc.VMOf(who, who.VMUID, gc.VMI{})
+	case who.VM != o.vm.name():
+		return gc.VMOf(who, "", gc.VMI{})
+	}
 	i := o.vm.instance
 	vm := gc.VMOf(who, o.vm.uid, gc.VMI{UID: i.UID, VMUID: i.VMUID, Running: o.vm.isRunning && o.nodes[i.Node] == owner.Present})
 	for _, r := range o.pods[o.vm.guestPod].listReports() {
@@ -166,8 +208,11 @@ func (f collectorFacts) VM(who block.Owner) owner.VM {
 	return owner.VM{}
 }
 
-func (f collectorFacts) Instance(block.Owner) vmipam.Instance {
+func (f collectorFacts) Instance(who block.Owner) vmipam.Instance {
 	o, _ := f.read()
+	if who.VM != o.vm.name() {
+		return vmipam.Instance{}
+	}
 	return o.vm.instance
 }
 
@@ -185,10 +230,22 @@ func (f podCache) Launchers() []kube.PodState {
 	return f.SelectPods(func(p kube.PodState) bool { return p.Launcher != nil })
 }
 
-func (f podCache) Instance(ctx context.Context, _, _ string) (vmipam.Instance, error) {
+func (p *process) ReadVMOf(ctx context.Context, addr netip.Addr, record block.Slot) (owner.Presence, error) {
+	o, err := p.readLive(ctx)
+	switch {
+	case err != nil:
+		return owner.Unknown, err
+	case o.isBeingDeleted(record.Active.VM):
+		return owner.Terminating, nil
+	}
+	_, vm := gc.PresenceOf(collectorFacts{func() (objects, bool) { return o, true }}, addr, record)
+	return vm, nil
+}
+
+func (f podCache) Instance(ctx context.Context, _, name string) (vmipam.Instance, error) {
 	o, err := f.readLive(ctx)
-	if err == nil && o.vm.instance.UID == "" {
-		err = kube.ErrNoInstance
+	if err == nil && o.vm.instance.Name != name {
+		return vmipam.Instance{}, kube.ErrNoInstance
 	}
 	o.vm.instance.GuestLinks = o.listGuestLinks()
 	return o.vm.instance, err

@@ -38,8 +38,19 @@ func (p pod) isWanted() bool { return p.uid != "" && !p.hasEnded && !p.isDeletin
 // replace deletes a pod or the VM's instance, which takes a while to stop, and creates its successor at once.
 func (w *world) replace(what, onNode, while string) {
 	names := rivals[what]
+	w.deleteSlowly(func(p pod) bool { return slices.Contains(names[:], p.name) || (what == vmName && p.launcher != nil) }, while)
+	if what == vmName {
+		w.stopVM()
+		w.startVM(onNode)
+	} else if i := slices.IndexFunc(names[:], func(name string) bool { return w.objects.pods[name].uid == "" }); i >= 0 {
+		w.createPod(names[i], onNode)
+	}
+}
+
+// deleteSlowly deletes the matching pods, whose sandboxes take a while to stop.
+func (w *world) deleteSlowly(matches func(pod) bool, while string) {
 	for _, p := range w.objects.pods {
-		if !slices.Contains(names[:], p.name) && (what != vmName || p.launcher == nil) {
+		if !matches(p) {
 			continue
 		}
 		for _, s := range w.nodes[p.node].sandboxes {
@@ -48,12 +59,6 @@ func (w *world) replace(what, onNode, while string) {
 			}
 		}
 		w.editPod(p, func(p *pod) { p.isDeleting = true })
-	}
-	if what == vmName {
-		w.stopVM()
-		w.startVM(onNode)
-	} else if i := slices.IndexFunc(names[:], func(name string) bool { return w.objects.pods[name].uid == "" }); i >= 0 {
-		w.createPod(names[i], onNode)
 	}
 }
 
@@ -67,7 +72,7 @@ type hold struct {
 func (w *world) listHolds(p pod, i *iface) map[hold]bool {
 	fixed := slices.Concat(w.listNamed(p, i), w.listKept(p, i))
 	for at, s := range w.judge.records {
-		if p.launcher != nil && s.OfVM() && at.space == i.network.space && i.network.contains(at.addr) {
+		if p.launcher != nil && s.OfVM() && s.Active.VM == p.launcher.VMI && at.space == i.network.space && i.network.contains(at.addr) {
 			fixed = append(fixed, at.addr)
 		}
 	}
@@ -108,10 +113,17 @@ func (w *world) countEnding(holds map[hold]bool) (count int) {
 func (w *world) addCostOfWaiting(c *addCall, budget int) int {
 	const failureCost = 6
 	waits := 2 * w.countEnding(c.holds)
+	if c.succeedsVM { // one attempt may wait for that VM, and one releases its address
+		waits += 2
+	}
 	if waits == 0 {
 		return budget
 	}
-	return budget + waits*(budget+failureCost) + int(time.Since(c.began)*readsWhileWaiting/time.Second)
+	polls := int(time.Since(c.began) * readsWhileWaiting / time.Second)
+	if c.succeedsVM { // the record and the VM
+		polls *= 2
+	}
+	return budget + waits*(budget+failureCost) + polls
 }
 
 // checkHasWaited fails if the agent has refused a fixed address too early, although all its holders were ending.

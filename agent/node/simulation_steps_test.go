@@ -186,6 +186,9 @@ var stepKinds = []stepKind{
 	{"serve-dock", 2, false, nil, func(w *world, _ []string) { w.serveDock() }},
 	{"stop-vm", 1, false, nil, func(w *world, _ []string) { w.stopVM() }},
 	{"delete-vm", 1, false, nil, func(w *world, _ []string) { w.deleteVM() }},
+	{"replace-vm", 2, false, []argument{aNode, aWhile}, func(w *world, a []string) { w.replaceVM(a[0], a[1]) }},
+	{"force-delete-launchers", 1, true, nil, func(w *world, _ []string) { w.forceDeleteLaunchers() }},
+	{"expect-guest", 0, false, nil, func(w *world, _ []string) { w.expectRunning(w.objects.pods[w.objects.vm.guestPod]) }},
 	{"slow-kubelet", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].slowUntil = w.until(a[1]) }},
 	{"forget-dels", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].forgetUntil = w.until(a[1]) }},
 	{"silence", 1, true, []argument{aNode}, func(w *world, a []string) {
@@ -316,7 +319,7 @@ var (
 )
 
 // vmSteps meet too rarely by chance, so a quarter of the scripts have them all.
-var vmSteps = []string{"start-vm", "stop-vm", "migrate-vm", "plug", "unplug", "reserve", "serve-dock"}
+var vmSteps = []string{"start-vm", "stop-vm", "replace-vm", "migrate-vm", "plug", "unplug", "reserve", "serve-dock"}
 
 // drawScript returns the script of a seed. It uses only some of the kinds of steps, pods and nodes. Otherwise frequent
 // faults would hide the states that need calm, and two steps would rarely meet at one pod.

@@ -176,3 +176,25 @@ func TestListVMsAndKeepers(t *testing.T) {
 		}
 	}
 }
+
+// An instance that is being deleted beside its VirtualMachine only ends one run.
+func TestIsVMDeleting(t *testing.T) {
+	o := block.Owner{Namespace: "shop", VM: "db", VMUID: "u"}
+	const exists, deleting = `{"uid": "u"}`, `{"uid": "u", "deletionTimestamp": "2027-01-01T00:00:00Z"}`
+	for metadata, want := range map[[2]string]bool{
+		{deleting, exists}: true, {deleting, ""}: true, {"", deleting}: true, {exists, deleting}: false, {"", exists}: false, {"", ""}: false,
+	} {
+		objects := map[string]any{}
+		if vm := metadata[0]; vm != "" {
+			objects["virtualmachines/db"] = json.RawMessage(`{"apiVersion": "meta.k8s.io/v1", "kind": "PartialObjectMetadata", "metadata": ` + vm + `}`)
+		}
+		if vmi := metadata[1]; vmi != "" {
+			objects["virtualmachineinstances/db"] = json.RawMessage(`{"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance", "metadata": ` + vmi + `}`)
+		}
+		cfg, _ := serving(t, objects)
+		s, err := Read(t.Context(), cfg, []owner.Holder{{Type: block.VM, Owner: o}})
+		if err != nil || s.VMFault() != nil || s.IsVMDeleting(o) != want {
+			t.Errorf("%q: got %t, %v, %v", metadata, !want, err, s.VMFault())
+		}
+	}
+}

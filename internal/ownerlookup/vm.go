@@ -144,5 +144,8 @@ func (s *Partial) VM(o block.Owner) owner.VM {
 	return m.vmi.describeVM(o, m.vmUID)
 }
 
+// IsVMDeleting reports whether the VM that o names is being deleted.
+func (s *Partial) IsVMDeleting(o block.Owner) bool { return s.vms[vmNameOf(o)].isDeleting }
+
 // VMFault returns why a VM could not be read, or nil.
 func (s *Partial) VMFault() error { return s.vmFault }

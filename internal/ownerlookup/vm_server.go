@@ -100,6 +100,8 @@ type vmObjects struct {
 	reported []netip.Addr // by the running launcher
 	// nodeRefusal says why it is unknown whether the guest runs: its launcher seems to, but the account may not read the node.
 	nodeRefusal error
+	// isDeleting says that the VirtualMachine is being deleted, or the instance if it has no VirtualMachine.
+	isDeleting bool
 }
 
 // readVM reads a VirtualMachine and then its instance. In this order no instance is missed,
@@ -109,7 +111,7 @@ func (s *server) readVM(ctx context.Context, n vmName) (vmObjects, error) {
 	var found vmObjects
 	vm, err := s.meta.Resource(VMResource).Namespace(n.namespace).Get(ctx, n.name, metav1.GetOptions{})
 	if err == nil {
-		found.vmUID = string(vm.UID)
+		found.vmUID, found.isDeleting = string(vm.UID), vm.DeletionTimestamp != nil
 	} else if err := ignoreNotFound(err, VMResource.GroupResource(), n.name); err != nil {
 		if s.isNamespaceGone(ctx, n.namespace) {
 			return found, nil
@@ -121,6 +123,9 @@ func (s *server) readVM(ctx context.Context, n vmName) (vmObjects, error) {
 		return found, ignoreNotFound(err, VMIResource.GroupResource(), n.name)
 	}
 	_, found.vmi, _ = trimInstance(vmi)
+	if found.vmUID == "" {
+		found.isDeleting = vmi.GetDeletionTimestamp() != nil
+	}
 	if !found.vmi.Running {
 		return found, nil
 	}

@@ -4,12 +4,14 @@ package block
 
 import "net/netip"
 
-// Hold is one pod's hold on an address.
+// Hold is the hold of one pod or VM on an address.
 type Hold struct {
 	Addr netip.Addr
 	By   Owner
 	// IsReport says that the pod only reports the address. Otherwise the record names its sandbox, which has had no DEL.
 	IsReport bool
+	// IsOfVM says that the record names no sandbox, but a VM that is being deleted.
+	IsOfVM bool
 }
 
 // OccupiedError is a refusal that ends with the Hold. It has the text of Err.
@@ -26,6 +28,11 @@ func OccupiedByRecord(err error, addr netip.Addr, o Owner) error {
 // OccupiedByReport returns err as the refusal of an address that the pod of o reports.
 func OccupiedByReport(err error, addr netip.Addr, o Owner) error {
 	return &OccupiedError{Hold{Addr: addr, By: o, IsReport: true}, err}
+}
+
+// OccupiedByVM returns err as the refusal of an address that is recorded for the VM of o, which is being deleted.
+func OccupiedByVM(err error, addr netip.Addr, o Owner) error {
+	return &OccupiedError{Hold{Addr: addr, By: o, IsOfVM: true}, err}
 }
 
 func (e *OccupiedError) Error() string { return e.Err.Error() }

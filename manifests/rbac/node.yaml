@@ -35,6 +35,9 @@ rules:
   resources: [virtualmachineinstances]
   verbs: [get]
 - apiGroups: [kubevirt.io]
+  resources: [virtualmachines]                        # to pass the reserved IP of a deleted VM to its successor
+  verbs: [get]
+- apiGroups: [kubevirt.io]
   resources: [kubevirts]                              # the types of binding plugins
   verbs: [list]
 - apiGroups: [k8s.cni.cncf.io]

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
+	"slices"
 
 	"k8s.io/utils/clock"
 
@@ -43,22 +44,33 @@ func (a Attacher) Attach(ctx context.Context, p podrequest.Request, r ipam.Reque
 		r.Owner.Keeper = p.Keeping.Keeper
 	}
 
-	switch {
-	case p.Meta.Launcher != nil:
-		got, err = a.attachVM(ctx, p, r)
-	case p.Keeping.Keeper != "":
-		got, err = a.attachSticky(ctx, p, r)
-	default:
-		got, err = a.IPAM.AttachInterface(ctx, r)
+	got, err = a.attachOwner(ctx, p, r)
+	contests := a.listContests(ctx, p, err)
+	if slices.ContainsFunc(contests, contest.canTakeOver) {
+		if err = a.releaseForSuccessor(ctx, contests); err == nil {
+			got, err = a.attachOwner(ctx, p, r)
+		}
+		contests = a.listContests(ctx, p, err)
 	}
 
 	if hasClaim && !a.DryRun && !isWaitingForOtherPod(err) {
 		a.writeClaimStatus(ctx, claim, r.Owner, got, err)
 	}
-	if errors.Is(err, ipam.ErrAddressInUse) {
-		return got, a.explainInUse(ctx, p, err)
+	if len(contests) > 0 {
+		return got, contests[0].withHold(contests[0].explain(err))
 	}
 	return got, a.explainReserved(ctx, err)
+}
+
+// attachOwner calls the library for the kind of owner that p has.
+func (a Attacher) attachOwner(ctx context.Context, p podrequest.Request, r ipam.Request) (ipam.Assigned, error) {
+	switch {
+	case p.Meta.Launcher != nil:
+		return a.attachVM(ctx, p, r)
+	case p.Keeping.Keeper != "":
+		return a.attachSticky(ctx, p, r)
+	}
+	return a.IPAM.AttachInterface(ctx, r)
 }
 
 // attachVM serves the ADD of a launcher.

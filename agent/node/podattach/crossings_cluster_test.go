@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/serve"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -539,6 +540,10 @@ func (*crossingCluster) Outside(context.Context, string, string, string) (string
 
 func (*crossingCluster) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
 	return vmipam.Alive, nil
+}
+
+func (*crossingCluster) ReadVMOf(context.Context, netip.Addr, block.Slot) (owner.Presence, error) {
+	return owner.Present, nil
 }
 
 func (w *crossingCluster) Instance(context.Context, string, string) (vmipam.Instance, error) {

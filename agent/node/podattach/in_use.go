@@ -4,6 +4,7 @@ package podattach
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -13,55 +14,75 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
 
 // This file finds out what ends the wait of a pod whose address has another owner.
 
-// explainInUse adds advice to the error of a pod whose static address is in use. If a read fails, the error stays as it is.
-func (a Attacher) explainInUse(ctx context.Context, p podrequest.Request, err error) error {
+// listContests returns who keeps the fixed addresses from p, if that is why its ADD has failed. An address whose owner cannot be
+// read is left out.
+func (a Attacher) listContests(ctx context.Context, p podrequest.Request, refusal error) (contests []contest) {
+	if !errors.Is(refusal, ipam.ErrAddressInUse) {
+		return nil
+	}
 	for _, addr := range p.ListFixed() {
 		record, _ := a.IPAM.AssignmentAttributes(ctx, addr)
-		if c, isKnown := a.readContest(ctx, p, addr, record.Slot); isKnown {
-			return c.explain(err)
+		if c, isKnown := a.readContest(ctx, p, addr, record); isKnown {
+			contests = append(contests, c)
 		}
 	}
-	return err
+	return contests
 }
 
 // readContest returns who keeps addr from p, if its record names another owner that can be read.
-func (a Attacher) readContest(ctx context.Context, p podrequest.Request, addr netip.Addr, record block.Slot) (_ contest, isKnown bool) {
+func (a Attacher) readContest(ctx context.Context, p podrequest.Request, addr netip.Addr, record ipam.Attributes) (_ contest, isKnown bool) {
 	pod, o := kube.PodState{Namespace: p.Sent.Pod.Namespace, Name: p.Sent.Pod.Name, Meta: p.Meta}, record.Active
 	isOwn := pod.Is(o.PodUID) || (record.Retained() && o.Namespace == pod.Namespace && o.Pod == pod.Name)
 	if record.State != block.Allocated || record.IsForeign() || isOwn {
 		return contest{}, false
 	}
 	c := contest{addr: addr, record: record, keeper: p.Keeping.Keeper, hasReplicaIPs: p.HasReplicaIPs, isReserved: p.Has(choice.Reserved), pod: pod}
-	err := a.readHolder(ctx, &c)
-	return c, err == nil
+	if err := a.readHolder(ctx, &c); err != nil {
+		return c, false
+	}
+	if holderRuns := c.holder.UID != "" && !c.holder.Deleting && !c.holder.Terminal; record.OfVM() && !holderRuns && !c.isOfOwnVM() {
+		c.vm, c.errVM = a.Pods.Live.ReadVMOf(ctx, addr, record.Slot)
+		c.hasReservation = a.Pods.HasReservation(ctx, p, addr)
+	}
+	return c, true
 }
 
 // contest is a request for an address that is allocated.
 type contest struct {
 	addr          netip.Addr
-	record        block.Slot
+	record        ipam.Attributes
 	pod, holder   kube.PodState      // holder is zero unless a pod has the address, and exists
 	holderState   vmipam.HolderState // of the holder
 	keeper        block.Keeper       // of the address that the pod asks for, or ""
 	hasReplicaIPs bool               // for this network
 	isReserved    bool               // the pod asks for no address, and gets this one by its MAC address
+	// These are read only for the address of another VM whose pod does not run.
+	vm             owner.Presence
+	errVM          error // why vm is unknown
+	hasReservation bool  // the address is reserved for the pod's MAC address
+}
+
+func (c contest) isOfOwnVM() bool {
+	return c.pod.Launcher != nil && c.pod.Launcher.VMI == c.record.Active.VM && c.pod.Namespace == c.record.Active.Namespace
 }
 
 // canFollowHolder reports whether the pod can get the address once its holder has ended. An address that outlives its
-// pod passes only to the next pod of the same VM, name or claim.
+// pod passes only to the next pod of the same VM, name or claim, or to the successor of a deleted VM.
 func (c contest) canFollowHolder() bool {
 	next := block.Owner{Namespace: c.pod.Namespace, Pod: c.pod.Name, Keeper: c.keeper}
 	switch {
 	case c.record.OfVM():
-		return c.pod.Launcher != nil && c.pod.Launcher.VMI == c.record.Active.VM && c.pod.Namespace == c.record.Active.Namespace
+		return c.isOfOwnVM() || c.isSuccessor()
 	case c.record.IsSticky():
 		return next.StickyHandle() == c.record.StickyHandle()
 	}
@@ -106,6 +127,13 @@ func (c contest) explain(err error) error {
 	switch deployment := findDeployment(c.pod.Meta); {
 	case c.hasReplicaIPs && (isReplica || isKeptForReplica):
 		return advise(problem.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
+	case isKept && c.hasReservation && c.errVM != nil:
+		return problem.Wrap(fmt.Errorf("%w; this interface gets it if that VM is deleted, which is unknown: %w", err, c.errVM), problem.AddressInUse, addr)
+	case isKept && c.isSuccessor():
+		return advise(problem.AddressKept, addr, "that VM is being deleted, and this interface gets the IP once the VM is gone")
+	case isKept && c.vm == owner.Absent:
+		return problem.Wrap(problem.Errorf(`%w; that VM is deleted, and its IP is released after the grace period; `+
+			`to get it now, reserve it for the MAC address of this interface, or run "%s"`, err, problem.OwnCommand("release %s", addr)), problem.AddressKept, addr)
 	case isKept && (c.record.OfVM() || c.record.Keeper().IsClaim()):
 		return adviseRelease(problem.OwnCommand("release --force %s", addr), ", and that owner gets another IP at its next start")
 	case isKept:
@@ -120,6 +148,8 @@ func (c contest) explain(err error) error {
 		return withHolderState(err, c.holderState, o)
 	case c.holder.Deleting:
 		return advise(problem.OwnerEnding, o.Node, "that pod is being deleted")
+	case isReplica && c.pod.Launcher != nil && c.holder.Launcher != nil && c.holder.Launcher.VMIUID != c.pod.Launcher.VMIUID:
+		return advise(problem.AddressInUse, addr, "that pod has an earlier run of this VM; wait for it, or delete it without --force")
 	case isReplica && c.pod.Launcher != nil: // the launchers of one instance
 		return advise(problem.AddressInUse, addr, "another interface of this VM has it; unplug that interface first, and add this one after that migration")
 	case isReplica:

@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -61,7 +62,7 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 		{func(c *contest) { c.record.Type, c.record.Active = block.Sticky, block.Owner{Keeper: c.pod.Controller} }, problem.AddressKept, "10.0.0.1"},
 	} {
 		c := contest{addr: netip.MustParseAddr("10.0.0.1"), pod: podOf("dns", "new"), holder: podOf("dns", "old")}
-		c.record = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: block.Owner{Namespace: "shop", Pod: "old", Node: "n1"}}
+		c.record.Slot = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: block.Owner{Namespace: "shop", Pod: "old", Node: "n1"}}
 		tt.change(&c)
 		err := c.explain(ipam.ErrAddressInUse)
 		if got, _ := problem.FindCause(err); got.Code != tt.code || got.Subjects[0] != tt.subject || !errors.Is(err, ipam.ErrAddressInUse) {
@@ -125,7 +126,7 @@ type takenAddress struct {
 
 // refuse returns the error for a pod that asks for the address.
 func (a takenAddress) refuse(t *testing.T, r podrequest.Request) error {
-	c, isKnown := Attacher{Pods: podrequest.Reader{Live: a}}.readContest(t.Context(), r, netip.MustParseAddr("10.0.0.1"), a.Slot)
+	c, isKnown := Attacher{Pods: podrequest.Reader{Live: a}}.readContest(t.Context(), r, netip.MustParseAddr("10.0.0.1"), ipam.Attributes{Slot: a.Slot})
 	if !isKnown {
 		return ipam.ErrAddressInUse
 	}
@@ -138,6 +139,10 @@ func (a takenAddress) ReadPod(context.Context, string, string) (kube.PodState, e
 
 func (a takenAddress) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
 	return vmipam.Silent, a.errHolderState
+}
+
+func (takenAddress) ReadVMOf(context.Context, netip.Addr, block.Slot) (owner.Presence, error) {
+	return owner.Present, nil
 }
 
 // Nobody is told to release the pod's own address, or to remove an owner that is unknown.
@@ -177,12 +182,14 @@ func TestAdviceIsOneThatWorks(t *testing.T) {
 	launcher := kube.PodState{Namespace: "shop", Meta: kube.Meta{Controller: "VirtualMachineInstance.kubevirt.io/db", Launcher: &vmipam.Launcher{VMI: "db"}}}
 	replica := kube.PodState{Namespace: "shop", Meta: kube.Meta{Controller: "ReplicaSet.apps/db"}}
 	keptFor := func(kind block.Type, o block.Owner) contest {
-		return contest{record: block.Slot{Type: kind, Active: o}}
+		return contest{record: ipam.Attributes{Slot: block.Slot{Type: kind, Active: o}}}
 	}
 	running := func(kind block.Type, pod kube.PodState) contest {
 		o := block.Owner{Namespace: "shop", Pod: "old", ContainerID: "c1", Node: "n1", VM: "db", VMUID: "u1"}
-		return contest{record: block.Slot{Type: kind, Active: o}, pod: pod, holder: pod}
+		return contest{record: keptFor(kind, o).record, pod: pod, holder: pod}
 	}
+	ofEarlierRun := running(block.VM, launcher)
+	ofEarlierRun.holder.Launcher = &vmipam.Launcher{VMI: "db", VMIUID: "earlier"}
 	for name, tt := range map[string]struct {
 		contest contest
 		want    string
@@ -191,6 +198,7 @@ func TestAdviceIsOneThatWorks(t *testing.T) {
 		"kept for a claim":            {keptFor(block.Sticky, block.Owner{Keeper: dnsClaim}), `release --force 10.0.0.1"`},
 		"kept for a sticky pod":       {keptFor(block.Sticky, block.Owner{Keeper: block.StatefulSetKind + "/web"}), `release 10.0.0.1"`},
 		"another interface of the VM": {running(block.VM, launcher), "unplug that interface first"},
+		"an earlier run of the VM":    {ofEarlierRun, "delete it without --force"},
 		"a copy of a VM":              {contest{record: running(block.VM, launcher).record, isReserved: true}, "another MAC address"},
 		"another replica":             {running(block.Workload, replica), annotation.ReplicaIPsKey},
 	} {

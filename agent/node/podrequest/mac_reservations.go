@@ -54,6 +54,13 @@ func (rd Reader) listMACReservations(ctx context.Context, r Request) ([]pool.Res
 	return nil, nil
 }
 
+// HasReservation reports whether addr is reserved for the MAC address of r, also if r names that address itself. It is false if
+// the reservations cannot be read.
+func (rd Reader) HasReservation(ctx context.Context, r Request, addr netip.Addr) bool {
+	reservations, _ := rd.listMACReservations(ctx, r)
+	return slices.ContainsFunc(pool.ListEntriesOfMAC(reservations, r.MAC), func(e pool.MACEntry) bool { return e.Addr == addr })
+}
+
 // describeReserved adds the conflicts to the entries of a MAC address in the pools of one network.
 func describeReserved(reservations []pool.Reservation, entries []pool.MACEntry) (reserved []choice.Reservation) {
 	for _, e := range entries {

@@ -17,10 +17,12 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/serve"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -39,6 +41,7 @@ type ObjectReader interface {
 type LiveReader interface {
 	vmipam.LiveReader
 	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
+	ReadVMOf(ctx context.Context, addr netip.Addr, record block.Slot) (owner.Presence, error)
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
 	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
 	NetworkConfig(context.Context, multus.Network) (string, error)

@@ -286,6 +286,8 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 
 	It("keeps its IP without an edit, if it is imported from an export or has run without Allod", func(ctx SpecContext) { s.importVMs(ctx) })
 
+	It("gets the reserved IP of the VM that it replaces, as soon as that VM's sandbox has ended", func(ctx SpecContext) { s.replaceVMs(ctx) })
+
 	It("comes back with its IP after the death of its node", func(ctx SpecContext) {
 		db.surviveDeathOfNode(ctx)
 	})

@@ -24,13 +24,17 @@ func (r right) optional() bool { return r.forVMs() || r.isForSpaces() || r.group
 func TestKubeVirtRights(t *testing.T) {
 	t.Cleanup(func() { must(t, shared.ApplyFile(context.Background(), rbacFile())) })
 	h := newHosts(t, false)
-	h.a.log.mayLack = true
+	h.a.log.mayLack, h.b.log.mayLack = true, true
 	for _, r := range slices.DeleteFunc(rightsOf(t, rbacFile()), func(r right) bool { return !r.forVMs() }) {
 		t.Run(r.String(), func(t *testing.T) {
 			g := h.guest(t)
 			s := g.start(g.a)
 			if r.resource == "kubevirts" { // without it a target starts, but is not silenced
 				targetAsksForBindingPlugins(g)
+				return
+			}
+			if r.resource == "virtualmachines" {
+				successorAsksForTheVM(g, s, r)
 				return
 			}
 			if r.verb == "update" { // a second interface changes the intent
@@ -44,6 +48,16 @@ func TestKubeVirtRights(t *testing.T) {
 			g.awaitOwners(eth0.add(g.a, s), s.Pod, "")
 		})
 	}
+}
+
+func successorAsksForTheVM(old guest, launcher fixture.Sandbox, r right) {
+	addrs, next, s := old.startSuccessor(launcher)
+	eth0.del(old.a, launcher)
+	must(old.t, old.Delete(old.t.Context()))
+	give := old.b.withhold(r)
+	old.b.refused("ADD", old.b.conf(dual, nil), s, 11, r.verb+" on "+r.resource)
+	give()
+	next.same("the successor", eth0.add(old.b, s), addrs)
 }
 
 func targetAsksForBindingPlugins(g guest) {

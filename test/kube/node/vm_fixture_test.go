@@ -5,6 +5,7 @@
 package node
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"testing"
@@ -111,6 +112,22 @@ func (g guest) migrate(to *node) (fixture.Sandbox, *virt.Migration) {
 	m, err := g.Migrate(g.t.Context(), to.name)
 	must(g.t, err)
 	return sandboxOf(m.Target), m
+}
+
+// startSuccessor gives the launcher on node a its addresses, and reserves them for another VM, which it starts on node b.
+func (g guest) startSuccessor(launcher fixture.Sandbox) (addrs []netip.Addr, next guest, _ fixture.Sandbox) {
+	g.t.Helper()
+	const mac = "02:00:00:00:5c:01"
+	addrs, next = eth0.add(g.a, launcher), g.guest(g.t)
+	g.apply(fmt.Sprintf("{apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: next}, spec: {hosts: [{mac: %q, addresses: %s}]}}", mac, mustJSON(g.t, addrs)))
+	g.cached()
+	g.restartAgents()
+	s := next.start(g.b)
+	must(g.t, next.PatchInstance(g.t.Context(), object{"spec": object{
+		"networks": []object{{"name": "default", "pod": object{}}},
+		"domain":   object{"devices": object{"interfaces": []object{{"name": "default", "bridge": object{}, "macAddress": mac}}}},
+	}}))
+	return addrs, next, s
 }
 
 // nic is one interface of a VM, with the configuration of its network.

@@ -25,6 +25,7 @@ func TestKubeVirtLaunchers(t *testing.T) {
 				"networks change with a migration": changedNetworks,
 				"requests":                         changedRequests,
 				"an earlier launcher may run":      earlierLauncher,
+				"a successor":                      successor,
 				"addresses that cannot move":       pinnedAddresses,
 				"decentralized migration":          decentralized,
 				"a cancelled sendTo":               cancelledSendTo,
@@ -35,6 +36,24 @@ func TestKubeVirtLaunchers(t *testing.T) {
 			}
 		})
 	}
+}
+
+// successor replaces a VM by another one, whose MAC address has the reservation.
+func successor(old guest) {
+	launcher, ctx := old.start(old.a), old.t.Context()
+	addrs, next, s := old.startSuccessor(launcher)
+	old.b.refused("ADD", old.b.conf(dual, nil), s, 11, "stays with its owner")
+
+	// The VM and its launcher are deleted by force, on a node that cannot stop the sandbox.
+	old.a.setReady("Unknown")
+	must(old.t, old.Delete(ctx))
+	old.b.refused("ADD", old.b.conf(dual, nil), s, 11, "is not Ready")
+	old.awaitOwners(addrs, launcher.Pod, "")
+
+	old.a.setReady("True")
+	eth0.del(old.a, launcher)
+	next.same("the successor", eth0.add(old.b, s), addrs)
+	next.awaitOwners(addrs, s.Pod, "")
 }
 
 func changedNetworks(g guest) {
