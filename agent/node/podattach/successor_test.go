@@ -147,3 +147,16 @@ func TestSuccessorTakesNothingFromAVMThatIsBack(t *testing.T) {
 		t.Errorf("got %v, and %d addresses stay", err, countOfOldVM(t, a))
 	}
 }
+
+// A copy in another namespace must not end the grace period of the VM that the reservation is for.
+func TestExcludedNamespaceHasNoSuccessor(t *testing.T) {
+	a := (&succession{vm: owner.Absent, reservedTo: reservedMAC, pod: newLauncher}).newAttacher(t)
+	e, errGet := a.Pods.Reservations.Get(t.Context(), "vms")
+	e.Value.NamespaceSelector = "team=other"
+	if _, err := a.Pods.Reservations.Update(t.Context(), e); errors.Join(errGet, err) != nil {
+		t.Fatal(errGet, err)
+	}
+	if _, err := attach(t, a, dualStackRequest()); err == nil || countOfOldVM(t, a) != 2 {
+		t.Errorf("got %v, and %d addresses stay", err, countOfOldVM(t, a))
+	}
+}
