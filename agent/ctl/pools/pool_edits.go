@@ -137,7 +137,7 @@ func checkNoSelectorIsDropped(stored, applied []pool.Reservation) error {
 		errs = append(errs, cli.WithSteps(
 			fmt.Errorf("%s: it would lose its namespaceSelector %q, and every namespace could take its IPs", store.Ref{Kind: store.KindReservation, Name: r.Name}, r.NamespaceSelector),
 			problem.Textf(`to keep the limit, add spec.namespaceSelector to the manifest; "%s" has the flag --namespace-selector`, problem.OwnCommand("import")),
-			problem.Textf("to lift it, first run: %s", lift)))
+			problem.Textf("to lift it, run %s first", lift)))
 	}
 	return errors.Join(errs...)
 }
