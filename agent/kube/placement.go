@@ -35,7 +35,7 @@ func (r *Reader) Outside(ctx context.Context, namespace, name, selector string) 
 		return "", fmt.Errorf("read pod %s/%s: %w", namespace, name, kubewatch.Advised(err, "the verb get on pods"))
 	}
 	terms, _ := parsed.Requirements()
-	isOutside := func(n corev1.Node) bool { return !parsed.Matches(labels.Set(n.Labels)) && canSchedule(&pod, &n) }
+	isOutside := func(n corev1.Node) bool { return !parsed.Matches(labels.Set(n.Labels)) && CanSchedule(&pod, &n) }
 	for _, term := range terms { // a node is outside if it fails one term, so only such nodes are listed
 		which := labels.SelectorFromSet(pod.Spec.NodeSelector).Add(negateTerm(term)...)
 		o := metav1.ListOptions{LabelSelector: which.String(), Limit: nodePageSize}
@@ -72,9 +72,9 @@ func negateTerm(term labels.Requirement) []labels.Requirement {
 	return []labels.Requirement{*opposite}
 }
 
-// canSchedule reports whether the scheduler could bind pod to node. Taints that Kubernetes sets for the state of
+// CanSchedule reports whether the scheduler could bind pod to node. Taints that Kubernetes sets for the state of
 // a node do not count, because they go away: a node that is cordoned today can get the pod tomorrow.
-func canSchedule(pod *corev1.Pod, node *corev1.Node) bool {
+func CanSchedule(pod *corev1.Pod, node *corev1.Node) bool {
 	matches, _ := nodeaffinity.GetRequiredNodeAffinity(pod).Match(node) // an invalid term matches no node
 	const allowComparisons = true                                       // tolerations may have the operators Lt and Gt
 

@@ -49,7 +49,7 @@ func TestMayRun(t *testing.T) {
 		if tt.taint != "" {
 			node.Spec.Taints = []corev1.Taint{{Key: tt.taint, Effect: corev1.TaintEffectNoSchedule}}
 		}
-		if got := canSchedule(&corev1.Pod{Spec: tt.pod}, &node); got != tt.want {
+		if got := CanSchedule(&corev1.Pod{Spec: tt.pod}, &node); got != tt.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

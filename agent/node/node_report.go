@@ -45,7 +45,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 	}
 	networks := &hostcheck.Networks{
 		Entries: a.backend.ledger.Select, Pods: a.cache.Pods, Pools: a.spaces.ListAllPools, FindIndex: hostlink.FindIndex, ReadState: hostlink.ReadState,
-		ListSubnets: hostlink.ListSubnets, CountPorts: hostlink.CountPorts,
+		ListSubnets: hostlink.ListSubnets, ListBridgesWithUplink: hostlink.ListBridgesWithUplink,
 	}
 	a.reporter, err = report.New(report.Agent{
 		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,
@@ -58,6 +58,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 		SeenNodeUID:     func() string { return a.cache.SeenNodeUID(a.settings.Name) },
 		Checks:          a.listChecks(networks),
 		Networks:        networks.List,
+		Bridges:         networks.DescribeBridges,
 		CNI:             a.describeCNISources(),
 		IgnoredSettings: config.UnknownVariables(),
 

@@ -76,6 +76,20 @@ spec:
                   found, as NAMESPACE/NAME. The key is the reason of its condition.
                 maxProperties: 16
                 type: object
+              bridges:
+                description: Bridges describes the node's Linux bridges, also those
+                  without pods. It is absent if the agent cannot tell.
+                properties:
+                  withUplink:
+                    description: WithUplink has the names of the bridges with a port
+                      that does not lead to a container.
+                    items:
+                      maxLength: 15
+                      type: string
+                    maxItems: 1024
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               cni:
                 description: CNI is the network configuration that the container runtime
                   uses for pods.
@@ -197,7 +211,7 @@ spec:
                       x-kubernetes-list-type: atomic
                     isolated:
                       description: Isolated says that the link is a bridge without
-                        an address, whose only ports are this network's pods.
+                        an address, whose only ports lead to containers.
                       type: boolean
                     link:
                       description: Link is the link of the node that the configuration

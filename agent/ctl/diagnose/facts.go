@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/ctl/agents"
@@ -109,6 +110,7 @@ type HealthFacts struct {
 type nodeFacts struct {
 	name           string
 	labels         map[string]string
+	taints         []corev1.Taint
 	addrs          []netip.Addr
 	internal       netip.Addr // its first InternalIP
 	created        time.Time

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -24,9 +25,13 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/vmipam"
 )
+
+// bridgeResourcePrefix starts the resources with which KubeVirt's bridge-marker says that a node has a bridge.
+const bridgeResourcePrefix = "bridge.network.kubevirt.io/"
 
 // launcher is a running pod of a KubeVirt VM.
 type launcher struct {
@@ -37,6 +42,12 @@ type launcher struct {
 	lastWrite               time.Time
 	// hasLateNetwork says that the pod asks for a network that it did not ask for at its start.
 	hasLateNetwork bool
+	networks       []multus.Network
+	// These say where the VM can run. asksForBridge says that a resource keeps it off the nodes without its bridge.
+	nodeSelector  map[string]string
+	affinity      *corev1.Affinity
+	tolerations   []corev1.Toleration
+	asksForBridge bool
 }
 
 func describeLauncher(pod *corev1.Pod) (l launcher, isLauncher bool) {
@@ -51,6 +62,12 @@ func describeLauncher(pod *corev1.Pod) (l launcher, isLauncher bool) {
 		vm:   owners.VMName{Namespace: pod.Namespace, Name: state.Launcher.VMI},
 		name: pod.Name, uid: string(pod.UID), node: pod.Spec.NodeName, vmiUID: state.Launcher.VMIUID,
 		labels: pod.Labels, ips: kubeobjects.ReadPodReport(pod).IPs, lastWrite: owners.LastWrite(pod),
+		networks: listNetworks(pod), nodeSelector: pod.Spec.NodeSelector, affinity: pod.Spec.Affinity, tolerations: pod.Spec.Tolerations,
+	}
+	for _, c := range pod.Spec.Containers {
+		for resource := range c.Resources.Limits {
+			l.asksForBridge = l.asksForBridge || strings.HasPrefix(string(resource), bridgeResourcePrefix)
+		}
 	}
 	for _, asked := range podrequest.ListAllStatic(pod.Name, state.Meta) {
 		l.staticIPs = append(l.staticIPs, asked.Addr)
@@ -59,6 +76,12 @@ func describeLauncher(pod *corev1.Pod) (l launcher, isLauncher bool) {
 	wasStartedByMultus := !kubeobjects.LacksNetwork(pod)
 	l.hasLateNetwork = wasStartedByMultus && len(kubeobjects.ListLackingNetworks(pod)) > 0
 	return l, true
+}
+
+// canRunOn reports whether the scheduler could put another launcher of the VM on a node.
+func (l launcher) canRunOn(n nodeFacts) bool {
+	pod := corev1.Pod{Spec: corev1.PodSpec{NodeSelector: l.nodeSelector, Affinity: l.affinity, Tolerations: l.tolerations}}
+	return kube.CanSchedule(&pod, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: n.name, Labels: n.labels}, Spec: corev1.NodeSpec{Taints: n.taints}})
 }
 
 // instance is a VirtualMachineInstance with its conditions.
@@ -83,6 +106,9 @@ func (f *HealthFacts) readVMs(ctx context.Context, c *store.Cluster, services []
 		if l.hasLateNetwork {
 			wanted = append(wanted, l.vm)
 		}
+	}
+	for _, l := range f.listUncarriedLaunchers() {
+		wanted = append(wanted, l.vm)
 	}
 	f.instances = sourceOf(readInstances(ctx, c, f.onlyNamespace, wanted))
 	if len(f.vmServices.value) > 0 {

@@ -27,7 +27,9 @@ func (f HealthFacts) addLinkMisfits(p *Part) {
 		if report == nil {
 			continue
 		}
+		hasCutOffVMs := slices.ContainsFunc(p.findings, func(found *Finding) bool { return found.Code == bridgeIsolated && found.Nodes[0] == n.name })
 		for _, network := range report.Status.Networks {
+			network.Isolated = network.Isolated && !hasCutOffVMs // The note would play that failure down.
 			for _, m := range f.listMisfits(network) {
 				misfits.add(m, servedNetwork{n.name, network})
 			}
@@ -45,7 +47,7 @@ func (f HealthFacts) addLinkMisfits(p *Part) {
 
 func (f HealthFacts) listMisfits(n v1alpha1.NetworkReport) (found []linkMisfit) {
 	if n.Isolated {
-		found = append(found, linkMisfit{code: "BridgeIsolated", cause: fmt.Sprintf("The bridge %s of network %s has no uplink, so its pods reach only each other.", n.Link, n.Name)})
+		found = append(found, linkMisfit{code: bridgeIsolated, cause: fmt.Sprintf("The bridge %s of network %s has no uplink, so its pods reach only each other.", n.Link, n.Name)})
 	}
 	for _, name := range n.Pools {
 		of, _ := f.snapshot.value.OfPool(name).Pool(name)

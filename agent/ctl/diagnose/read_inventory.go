@@ -78,7 +78,7 @@ func (in *inventory) addNode(whole *corev1.Node) {
 var removalTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", corev1.TaintNodeOutOfService}
 
 func describeNode(whole *corev1.Node) nodeFacts {
-	n := nodeFacts{name: whole.Name, labels: whole.Labels, created: whole.CreationTimestamp.Time}
+	n := nodeFacts{name: whole.Name, labels: whole.Labels, taints: whole.Spec.Taints, created: whole.CreationTimestamp.Time}
 	if n.labels == nil { // to package pool, nil labels are unknown ones
 		n.labels = map[string]string{}
 	}

@@ -34,6 +34,7 @@ func (f HealthFacts) addSecondaryNetworks(p *Part, earlier causes) (summary stri
 		p.add(unreadFinding("NetworkAttachmentDefinitions or StatefulSets", err))
 	}
 	summary = f.addLinks(p)
+	f.addGuestNetworks(p)
 	f.addLinkMisfits(p)
 	names := f.listOwnDefinitions()
 	for _, name := range names {

@@ -111,6 +111,7 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 	}
 	v.spec = readVMSpec(ctx, c, v)
 	e := v.buildExplanation()
+	e.Findings.addAll(explainVMNetworks(ctx, c, v)...)
 	if v.launcher != nil {
 		e.Findings.addAll(fromDiagnosis(diagnose.ReadServicesOfVM(ctx, c, v.s, v.launcher, v.nodes), problem.Command{}, nil)...)
 	}

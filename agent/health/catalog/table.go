@@ -156,7 +156,18 @@ var causes = []Cause{
 		"PluginNotSearched", SecondNetwork, Warning, 0, "Allod's plugin is not in the container runtime's directory.",
 		"Unless Multus searches Allod's directory, set the chart values agent.cniBinDir and agent.cniConfDir. To find them:",
 	},
-	{"BridgeIsolated", SecondNetwork, Note, 0, "A bridge has no port to the LAN, so its pods reach only each other.", "If the pods must reach other nodes, make each node's interface to the LAN a port of the bridge."},
+	{
+		"BridgeIsolated", SecondNetwork, Note, 0, "A bridge has no port to the LAN, so its pods reach only each other. It is a failure if a VM runs there, and the bridge has an uplink on another node.",
+		"If the pods must reach other nodes, make each node's interface to the LAN a port of the bridge.",
+	},
+	{
+		"NodeLacksBridge", SecondNetwork, Warning, 0, "A node on which a VM could run lacks the VM's bridge, or that bridge's uplink.",
+		"Give the node that bridge, with its interface to the LAN as a port, also in the node's network configuration. Or keep the VMs off the node with a nodeSelector.",
+	},
+	{
+		"NetworkCannotCarryVM", SecondNetwork, Failed, 0, "A VM has the bridge binding on a macvlan or ipvlan network.",
+		"Connect the VM to a network of the bridge plugin (docs/vm-lan.md), and restart the VM. On the pod network, use the masquerade binding.",
+	},
 	{
 		"PoolHasNodeIP", SecondNetwork, Warning, 0, "A pod can get the IP that a node has on the network.",
 		"List only the free IPs of that network in the pool's ranges. Then give each pod that has a node's IP another one.",

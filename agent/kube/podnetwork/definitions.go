@@ -21,11 +21,27 @@ var DefinitionResource = schema.GroupVersionResource{Group: "k8s.cni.cncf.io", V
 func ListDefinitions(ctx context.Context, api dynamic.Interface) (map[string]Network, error) {
 	networks := map[string]Network{}
 	err := kubewatch.ForEach(ctx, api.Resource(DefinitionResource).List, metav1.ListOptions{}, func(o *unstructured.Unstructured) {
-		config, _, _ := unstructured.NestedString(o.Object, "spec", "config")
-		networks[o.GetNamespace()+"/"+o.GetName()] = ParseDefinition(config, o.GetName())
+		networks[o.GetNamespace()+"/"+o.GetName()] = parseObject(o)
 	})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return nil, err
 	}
 	return networks, nil
+}
+
+// ReadDefinition returns one network, or the zero value if it does not exist.
+func ReadDefinition(ctx context.Context, api dynamic.Interface, namespace, name string) (Network, error) {
+	o, err := api.Resource(DefinitionResource).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return Network{}, nil
+	}
+	if err != nil {
+		return Network{}, err
+	}
+	return parseObject(o), nil
+}
+
+func parseObject(o *unstructured.Unstructured) Network {
+	config, _, _ := unstructured.NestedString(o.Object, "spec", "config")
+	return ParseDefinition(config, o.GetName())
 }

@@ -41,6 +41,8 @@ type Network struct {
 	IPAM IPAM
 	// Plugin is the type of the plugin that calls Allod, or else that of the first plugin.
 	Plugin string
+	// Mode is the field "mode" of that plugin.
+	Mode string
 	// HasPortmap says that the plugin portmap serves the hostPorts.
 	HasPortmap bool
 	// Request is what an ADD asks of Allod, without its pod. Refusal is the error of every ADD, if the plugin refuses
@@ -106,6 +108,7 @@ func (list pluginList) describe() Network {
 	i := slices.IndexFunc(list.Plugins, pluginConf.callsAllod)
 	conf := list.Plugins[max(i, 0)]
 	n := Network{Name: list.Name, IPAM: Other, Plugin: conf.readType()}
+	_ = json.Unmarshal(conf["mode"], &n.Mode) // The plugin reports anything but a string.
 	n.HasPortmap = slices.ContainsFunc(list.Plugins, func(c pluginConf) bool { return c.readType() == "portmap" })
 	if i < 0 {
 		if strings.HasPrefix(n.Plugin, "multus") {

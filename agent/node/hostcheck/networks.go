@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -31,13 +32,23 @@ type Networks struct {
 	FindIndex   func(name string) int
 	ReadState   func(index int) hostlink.State
 	ListSubnets func(index int) []netip.Prefix
-	CountPorts  func(bridge string) int
+	// ListBridgesWithUplink returns their names by index.
+	ListBridgesWithUplink func() (map[int]string, error)
 
-	last []v1alpha1.NetworkReport
+	last    []v1alpha1.NetworkReport
+	uplinks map[int]string // nil if unknown
 }
 
 // List returns the networks as of the last Check, those with a problem first.
 func (c *Networks) List() []v1alpha1.NetworkReport { return c.last }
+
+// DescribeBridges returns the bridges as of the last Check. It returns nil if they are unknown, or too many for a report.
+func (c *Networks) DescribeBridges() *v1alpha1.BridgeReport {
+	if c.uplinks == nil || len(c.uplinks) > v1alpha1.MaxBridges {
+		return nil
+	}
+	return &v1alpha1.BridgeReport{WithUplink: slices.Sorted(maps.Values(c.uplinks))}
+}
 
 // isChecked is true on a secondary network, and on a pod network that is attached to a card of the host.
 func isChecked(e ledger.Entry) bool {
@@ -47,6 +58,7 @@ func isChecked(e ledger.Entry) bool {
 
 // Check returns an error if the link of a running pod does not work.
 func (c *Networks) Check(ctx context.Context) error {
+	c.uplinks, _ = c.ListBridgesWithUplink() // After an error they are unknown until the next check.
 	entries := c.Entries(isChecked)
 	if len(entries) == 0 {
 		c.last = nil
@@ -88,7 +100,7 @@ func (c *Networks) describe(entries []ledger.Entry, pools []pool.Pool) (all []v1
 			for _, subnet := range subnets[:min(len(subnets), maxSubnets)] {
 				n.LinkAddresses = append(n.LinkAddresses, subnet.String())
 			}
-			n.Isolated = len(subnets) == 0 && k.Plugin == "bridge" && c.CountPorts(k.Link) == len(group)
+			n.Isolated = len(subnets) == 0 && k.Plugin == "bridge" && c.uplinks != nil && c.uplinks[k.LinkIndex] == ""
 		}
 		all = append(all, n)
 	}

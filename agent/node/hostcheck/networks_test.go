@@ -47,14 +47,21 @@ func TestLinksOfSecondaryNetworks(t *testing.T) {
 				return []pool.Pool{{Name: "lan", Spec: pool.Spec{CIDR: cidr}}, {Name: "blue", Spec: pool.Spec{CIDR: cidr, AddressSpace: "blue"}}}, nil
 			},
 			FindIndex: func(string) int { return tt.index }, ReadState: func(int) hostlink.State { return tt.state },
-			ListSubnets: func(int) []netip.Prefix { return nil }, CountPorts: func(string) int { return 2 },
+			ListSubnets: func(int) []netip.Prefix { return nil }, ListBridgesWithUplink: func() (map[int]string, error) { return map[int]string{7: "br0"}, nil },
 		}
 		err := c.Check(t.Context())
 		report := v1alpha1.NetworkReport{Name: "on-net1", Plugin: "bridge", Link: "br0", LinkState: want, CutOff: tt.cutOff, Pools: []string{"lan"}, Routers: []string{"10.0.0.254"}}
 		if diff := cmp.Diff([]v1alpha1.NetworkReport{report}, c.List()); diff != "" || (err == nil) != (tt.cutOff == nil) {
 			t.Errorf("%q: %v\n%s", want, err, diff)
 		}
-		c.CountPorts = func(string) int { return 1 }
+		if diff := cmp.Diff(&v1alpha1.BridgeReport{WithUplink: []string{"br0"}}, c.DescribeBridges()); diff != "" {
+			t.Errorf("%q: %s", want, diff)
+		}
+		c.ListBridgesWithUplink = func() (map[int]string, error) { return nil, errors.New("interrupted") }
+		if _ = c.Check(t.Context()); c.List()[0].Isolated || c.DescribeBridges() != nil {
+			t.Errorf("%q, with unknown ports: %+v, %+v", want, c.List(), c.DescribeBridges())
+		}
+		c.ListBridgesWithUplink = func() (map[int]string, error) { return map[int]string{8: "br1"}, nil }
 		if _ = c.Check(t.Context()); c.List()[0].Isolated != (tt.state == hostlink.Up) {
 			t.Errorf("%q, without an uplink: %+v", want, c.List())
 		}
@@ -79,6 +86,7 @@ func TestWhichPodsARecreatedLinkCutsOff(t *testing.T) {
 		Pods:      func() []kube.PodState { return []kube.PodState{pod} },
 		Pools:     func(context.Context) ([]pool.Pool, error) { return nil, errPools },
 		FindIndex: func(string) int { return 8 }, ReadState: func(int) hostlink.State { return hostlink.Gone },
+		ListBridgesWithUplink: func() (map[int]string, error) { return map[int]string{}, nil },
 	}
 	for _, tt := range []struct {
 		name     string
@@ -102,5 +110,16 @@ func TestWhichPodsARecreatedLinkCutsOff(t *testing.T) {
 		if err := c.Check(t.Context()); (err != nil) != tt.fails || len(c.List()) != tt.networks || errors.Is(err, report.ErrNoEvidence) != (errPools != nil) {
 			t.Errorf("%s: %+v, %v", tt.name, c.List(), err)
 		}
+	}
+}
+
+// A bridge matters before the first VM comes to the node.
+func TestNodeWithoutPodsDescribesItsBridges(t *testing.T) {
+	c := Networks{
+		Entries:               func(func(ledger.Entry) bool) []ledger.Entry { return nil },
+		ListBridgesWithUplink: func() (map[int]string, error) { return map[int]string{}, nil },
+	}
+	if err := c.Check(t.Context()); err != nil || c.DescribeBridges() == nil {
+		t.Errorf("got %+v, %v", c.DescribeBridges(), err)
 	}
 }

@@ -7,8 +7,6 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/vishvananda/netlink"
@@ -91,10 +89,4 @@ func ListSubnets(index int) (subnets []netip.Prefix) {
 		}
 	}
 	return subnets
-}
-
-// CountPorts returns the number of ports of a bridge, or 0 if that is unknown. It reads no list of all links.
-func CountPorts(bridge string) int {
-	ports, _ := os.ReadDir(filepath.Join("/sys/class/net", bridge, "brif"))
-	return len(ports)
 }

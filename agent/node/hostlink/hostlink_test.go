@@ -63,6 +63,23 @@ func TestListSubnets(t *testing.T) {
 	}
 }
 
+func TestListBridgesWithUplink(t *testing.T) {
+	run := enterNewNetwork(t)
+	run("ip link add br0 up type bridge; ip link add br1 up type bridge; ip link add veth0a1b2c3d type veth peer name pod")
+	for _, step := range []struct {
+		script string
+		want   map[int]string
+	}{
+		{"true", map[int]string{}},
+		{"ip link set veth0a1b2c3d master br0", map[int]string{}},
+		{"ip link set lan master br0", map[int]string{FindIndex("br0"): "br0"}},
+		{"ip link set lan master br1", map[int]string{FindIndex("br1"): "br1"}},
+	} {
+		run(step.script)
+		gomega.NewWithT(t).Expect(ListBridgesWithUplink()).To(gomega.Equal(step.want), step.script)
+	}
+}
+
 func TestFindDefault(t *testing.T) {
 	run := enterNewNetwork(t)
 	for _, step := range []struct{ script, want string }{

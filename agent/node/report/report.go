@@ -50,6 +50,8 @@ type Agent struct {
 	CNI    CNI
 	// Networks returns what the checks have found about the secondary networks. It may be nil.
 	Networks func() []v1alpha1.NetworkReport
+	// Bridges does the same for the bridges.
+	Bridges func() *v1alpha1.BridgeReport
 	// IgnoredSettings has one warning for each setting that has no effect.
 	IgnoredSettings []string
 	// Paths returns the latest results of the probes, in a stable order. It must not block. Call
@@ -151,6 +153,10 @@ func (r *Reporter) collectStatus(ctx context.Context, checked []metav1.Condition
 	if r.agent.Networks != nil {
 		networks = r.agent.Networks()
 	}
+	var bridges *v1alpha1.BridgeReport
+	if r.agent.Bridges != nil {
+		bridges = r.agent.Bridges()
+	}
 	r.wasCalled = r.wasCalled || len(networks) > 0
 	cni, cniConfigured := r.readCNIFacts(ctx).judge()
 	if cni.Config != r.config {
@@ -171,7 +177,7 @@ func (r *Reporter) collectStatus(ctx context.Context, checked []metav1.Condition
 	}
 	return v1alpha1.NodeReportStatus{
 		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, CNI: cni, Paths: fitPaths(paths),
-		Networks: networks, AffectedPods: r.health.listAffectedPods(), StuckPods: stuck, Conditions: conditions,
+		Networks: networks, Bridges: bridges, AffectedPods: r.health.listAffectedPods(), StuckPods: stuck, Conditions: conditions,
 	}
 }
 

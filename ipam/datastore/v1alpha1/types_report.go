@@ -67,6 +67,10 @@ type NodeReportStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	Networks []NetworkReport `json:"networks,omitempty"`
+	// Bridges describes the node's Linux bridges, also those without pods. It is absent if the agent cannot tell.
+	//
+	// +optional
+	Bridges *BridgeReport `json:"bridges,omitempty"`
 	// AffectedPods has the first pods that a failed check has found, as NAMESPACE/NAME. The key is the reason of its condition.
 	//
 	// +optional
@@ -114,6 +118,20 @@ const (
 	FeatureProbes    = "Probes"    // the agent probes its peers and answers "ping"
 	FeatureStuckPods = "StuckPods" // the agent asks the container runtime, and reports the stuck pods
 )
+
+// MaxBridges limits BridgeReport.WithUplink.
+const MaxBridges = 1024
+
+// BridgeReport describes the Linux bridges of a node.
+type BridgeReport struct {
+	// WithUplink has the names of the bridges with a port that does not lead to a container.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=1024
+	// +kubebuilder:validation:items:MaxLength=15
+	WithUplink []string `json:"withUplink,omitempty"`
+}
 
 // MaxStuckPods limits StuckPods.UIDs.
 const MaxStuckPods = 1024
@@ -207,7 +225,7 @@ type NetworkReport struct {
 	// +kubebuilder:validation:MaxItems=8
 	// +kubebuilder:validation:items:MaxLength=49
 	LinkAddresses []string `json:"linkAddresses,omitempty"`
-	// Isolated says that the link is a bridge without an address, whose only ports are this network's pods.
+	// Isolated says that the link is a bridge without an address, whose only ports lead to containers.
 	//
 	// +optional
 	Isolated bool `json:"isolated,omitempty"`
