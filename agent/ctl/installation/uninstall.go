@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/installation/uninstallcluster"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/multus"
@@ -42,7 +43,8 @@ func UninstallClusterCommand(program problem.Program, ds store.Opener) *cobra.Co
 		Use:   "uninstall-cluster",
 		Short: "Remove Allod from all nodes, and delete its pools, records and CRDs",
 		Long: `Take Allod out of a cluster in which no address is in use. While a pod, a VM or a Service
-has an address from Allod, the command names it and changes nothing.
+has an address from Allod, the command names it and changes nothing. A VM may keep running
+if its network no longer calls Allod, and it has migrated or restarted since.
 
 In this order the command disables the pools, stops the node agents and the enforcers of
 NetworkPolicies, runs "allod-agent uninstall" on every node, stops the collector, and deletes
@@ -119,13 +121,21 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 	}
 	reports, _ := agents.Reports(ctx, c) // without them every pod counts
 	isBeside := func(node string) bool { return nodecheck.IsBeside(reports[node]) }
+	var left leftNetworks
+	if len(s.WhereInAllSpaces(isOfVMWithoutPod)) > 0 {
+		definitions, err := podnetwork.ListDefinitions(ctx, c.API.Dynamic)
+		if err != nil {
+			return nil, fmt.Errorf("list the NetworkAttachmentDefinitions: %w", err)
+		}
+		left = findLeftNetworks(definitions)
+	}
 	var leaked []release.Batch
 	var refused []error
 	for _, space := range s.Spaces() {
 		all := owners.FindAllocations(space, func(l gc.Leak) bool {
 			owner := ipam.RulesOf(l.Slot.Type).Owner
 			isOfOtherPlugin := block.IsRebuilt(l.Slot) && l.Slot.Active.IfName == kubeobjects.FirstInterface && isBeside(l.Slot.Active.Node)
-			return owner != ipam.OwnerNode && owner != ipam.OwnerBlock && !isOfOtherPlugin
+			return owner != ipam.OwnerNode && owner != ipam.OwnerBlock && !isOfOtherPlugin && !left.isLeftToGuest(l.Slot)
 		})
 		batch, inUse, err := r.SelectLeaked(ctx, space, all)
 		if err != nil {
@@ -199,6 +209,6 @@ func joinInUseErrors(reasons []error) error {
 		return nil
 	}
 	const most = 10
-	return problem.Errorf("%s %s in use; end the owners first (docs/upgrade.md#uninstall; %q lists all):\n%w",
+	return problem.Errorf("%s %s in use; end the owners first, or take Allod out of the VMs' networks and migrate the VMs (docs/upgrade.md#uninstall; %q lists all):\n%w",
 		output.CountIrregular(len(reasons), "address", "addresses"), output.IsOrAre(len(reasons)), problem.OwnCommand("show addresses -A"), errors.Join(reasons[:min(len(reasons), most)]...))
 }

@@ -159,8 +159,8 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 	BeforeAll(func(ctx SpecContext) {
 		s = startSite(ctx, testbed.Options{OtherCNI: true, HasMutatingPolicies: true})
 		s.installKubeVirt(ctx, kubeadm.ThinMultus, "Snapshot")
-		commands := suite.ManualCommands(s.readSection(tutorial, stepBegin))
-		s.run(ctx, commands[len(commands)-1].Line, "kubectl allod configure --leak-grace-period "+leakGracePeriod.String())
+		s.installAllod(ctx)
+		s.run(ctx, "kubectl allod configure --leak-grace-period "+leakGracePeriod.String())
 		s.buildBridges(ctx)
 		s.addPools(ctx, func() { s.follow(ctx, stepNetwork) })
 		db = s.followFromVM(ctx)
@@ -185,6 +185,8 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 		db.migrateRepeatedly(ctx, measuredMigrations, func() {})
 		db.expectConfigured(ctx)
 	})
+
+	It("reaches a pod on the same card", func(ctx SpecContext) { db.putPodBeside(ctx) })
 
 	It("loses no packet in migrations that are cancelled", func(ctx SpecContext) { db.cancelMigrations(ctx) })
 
@@ -298,6 +300,16 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 			ShouldNot(ContainSubstring("shop/"+deleted.name), "breaks INV-3")
 		stopped.virtctl(ctx, "start")
 		stopped.expectRunning(ctx)
+	})
+
+	It("keeps a connection while Allod is uninstalled, and can come back to Allod", func(ctx SpecContext) {
+		stopped.delete(ctx)
+		s.run(ctx, "kubectl -n shop delete network-attachment-definitions back plain --ignore-not-found")
+		db.leaveAllod(ctx)
+
+		s.installAllod(ctx)
+		s.run(ctx, "kubectl apply -f vm-lan.yaml")
+		db.migrate(ctx)
 	})
 
 	It("ends with the tutorial's last commands", func(ctx SpecContext) {
