@@ -142,10 +142,16 @@ func (k guestNetworks) addCutOffGuests(p *Part, guests []Guest) {
 		}
 		found, vms := findingOfGuests(bridgeIsolated, guests)
 		found.State, found.Cause = Failed, fmt.Sprintf("The bridge %s has no uplink on node %s, which cuts off %s.", at.bridge, at.node, vms)
+		found.bridge = at.bridge
 		found.Evidence = []string{fmt.Sprintf("That bridge has an uplink on %s.", nameAll("node", others))}
 		found.Next = "Make the node's interface to the LAN a port of the bridge, also in the node's network configuration. Or migrate the VMs to a node with an uplink."
 		p.add(found)
 	}
+}
+
+// hasFailedBridge reports whether p says already that the bridge of a node cuts VMs off.
+func (p *Part) hasFailedBridge(node, bridge string) bool {
+	return slices.ContainsFunc(p.findings, func(f *Finding) bool { return f.bridge == bridge && slices.Contains(f.Nodes, node) })
 }
 
 // findingOfGuests returns a finding about the pods and nodes of guests, and the words that name their VMs.
@@ -220,7 +226,7 @@ func (f HealthFacts) addNodesWithoutBridge(p *Part, k guestNetworks) {
 		var nodes []string
 		for _, n := range f.nodes.value {
 			canRunThere := func(l launcher) bool { return l.canRunOn(n) }
-			if k.lacksUplink(n.name, bridge) && !n.isDrained && slices.ContainsFunc(launchers, canRunThere) {
+			if k.lacksUplink(n.name, bridge) && !n.isDrained && !p.hasFailedBridge(n.name, bridge) && slices.ContainsFunc(launchers, canRunThere) {
 				nodes = append(nodes, n.name)
 			}
 		}

@@ -61,7 +61,13 @@ func TestNetworksOfGuests(t *testing.T) {
 		"macvlan only since the VM's start": {func(s *guestScene) { s.main = macvlan; s.reportWiring("vlan", "eth1") }, ""},
 		"macvlan without a master":          {func(s *guestScene) { s.main = `"type": "macvlan"`; s.reportWiring("macvlan", "eth0") }, uncarried},
 
-		"no uplink":             {func(s *guestScene) { s.loseUplink(0); s.reportWiring("bridge", "br0") }, isolated},
+		"no uplink": {func(s *guestScene) { s.loseUplink(0); s.reportWiring("bridge", "br0") }, isolated},
+		"another VM works": {func(s *guestScene) {
+			s.loseUplink(0)
+			other := clustertest.NewLauncher("virt-launcher-web-a", "n1", "10.64.1.9")
+			other.Annotations = s.pod.Annotations
+			s.Put(other)
+		}, isolated},
 		"the plugin's alias":    {func(s *guestScene) { s.loseUplink(0); s.main = `"type": "cnv-bridge", "bridge": "br0"` }, isolated},
 		"no uplink on any node": {func(s *guestScene) { s.loseUplink(0); s.loseUplink(1); s.reportWiring("bridge", "br0") }, "note BridgeIsolated [n0]"},
 		"the node routes":       {func(s *guestScene) { s.loseUplink(0); s.main += `, "isGateway": true` }, ""},

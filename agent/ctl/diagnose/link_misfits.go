@@ -27,9 +27,8 @@ func (f HealthFacts) addLinkMisfits(p *Part) {
 		if report == nil {
 			continue
 		}
-		hasCutOffVMs := slices.ContainsFunc(p.findings, func(found *Finding) bool { return found.Code == bridgeIsolated && found.Nodes[0] == n.name })
 		for _, network := range report.Status.Networks {
-			network.Isolated = network.Isolated && !hasCutOffVMs // The note would play that failure down.
+			network.Isolated = network.Isolated && !p.hasFailedBridge(n.name, network.Link) // The note would play that failure down.
 			for _, m := range f.listMisfits(network) {
 				misfits.add(m, servedNetwork{n.name, network})
 			}

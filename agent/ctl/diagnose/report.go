@@ -127,6 +127,7 @@ type Finding struct {
 	effects                              Effect
 	definition                           string            // the network on which the cause fails every ADD
 	webhook                              string            // the admission webhook that is the cause
+	bridge                               string            // the bridge that cuts VMs off on its node
 	stopped                              map[string]Effect // by node; it also has the effects of consequences
 	affectsAllNodes, isUnread, isOfAudit bool
 }
