@@ -18,6 +18,17 @@ const launcherPrefix = "virt-launcher-"
 // has anyway, deleteGuestLink finds no link, and the agent reports its further interfaces as not first.
 func isLauncher(pod agentapi.Pod) bool { return strings.HasPrefix(pod.Name, launcherPrefix) }
 
+// nameGuestsGateway writes into the IPv4 default route the gateway that the main plugin would use anyway. Multus copies it to the
+// pod's annotation, which is the only place where the cluster shows the gateway that a guest has got.
+func nameGuestsGateway(routes []Route, subnet netip.Prefix, gateway netip.Addr) []Route {
+	for i, r := range routes {
+		if r.Dst == defaultDestinationOf(IPv4) && r.isInMainTable() && !r.Gateway.IsValid() && subnet.Contains(gateway) {
+			routes[i].Gateway = gateway
+		}
+	}
+	return routes
+}
+
 // guestRoutes returns the extra routes that the guest of a VM needs to reach the other pods of its
 // subnet. subnet is the prefix of the interface's first IPv4 address, which KubeVirt gives to the guest.
 //

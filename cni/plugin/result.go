@@ -48,7 +48,7 @@ func buildResult(c Conf, pod agentapi.Pod, reply agentapi.AddReply, takenRoutes 
 	}
 	routes := append(c.resultRoutes(gateways), c.listImpliedRoutes(pod, reply, takenRoutes)...)
 	if isLauncher(pod) {
-		routes = append(routes, c.guestRoutes(firstIPv4)...)
+		routes = append(nameGuestsGateway(routes, firstIPv4, gateways[IPv4]), c.guestRoutes(firstIPv4)...)
 	}
 	for _, r := range routes {
 		_, hasFamily := gateways[familyOf(r.Dst.Addr())]
