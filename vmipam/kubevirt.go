@@ -67,6 +67,7 @@ type Instance struct {
 	FirstLinks           []string          // the names that the link of the guest's first network can have
 	LacksPodIP           bool              // the guest does not have the address of the launcher's first link
 	MACs                 map[string]string // the macAddress of the guest's interfaces as it is written, by the link of a launcher
+	InterfaceNames       map[string]string // the names of the guest's interfaces, by the link of a launcher
 	// GuestLinks are the links whose interfaces the status lists, so that the running guest has them. It is nil if the status
 	// lists none, and then every link counts.
 	GuestLinks []string

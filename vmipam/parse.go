@@ -120,14 +120,15 @@ func ParseInstance(text []byte) (Instance, error) {
 	i := Instance{
 		Namespace: meta.Namespace, Name: meta.Name, UID: meta.UID, VMUID: meta.UID, // case K41
 		Node: o.Status.NodeName, Pods: slices.Sorted(maps.Keys(o.Status.ActivePods)),
-		Decentralized: phase == "WaitingForSync" || awaitsGuest || m.isReceiving(meta.UID),
-		Finished:      phase == "Succeeded" || phase == "Failed",
-		BridgedLinks:  o.Spec.ListLinks(guest.Interface.IsBridged),
-		GuestLinks:    o.Spec.ListLinks(func(i guest.Interface) bool { return slices.Contains(o.Status.Interfaces, guestInterface{i.Name}) }),
-		FirstLinks:    o.Spec.ListFirstLinks(),
-		MACs:          o.Spec.MapMACs(),
-		LacksPodIP:    o.Spec.LacksPodIP(),
-		Migration:     m.parse(),
+		Decentralized:  phase == "WaitingForSync" || awaitsGuest || m.isReceiving(meta.UID),
+		Finished:       phase == "Succeeded" || phase == "Failed",
+		BridgedLinks:   o.Spec.ListLinks(guest.Interface.IsBridged),
+		GuestLinks:     o.Spec.ListLinks(func(i guest.Interface) bool { return slices.Contains(o.Status.Interfaces, guestInterface{i.Name}) }),
+		FirstLinks:     o.Spec.ListFirstLinks(),
+		MACs:           o.Spec.MapMACs(),
+		InterfaceNames: o.Spec.MapNames(),
+		LacksPodIP:     o.Spec.LacksPodIP(),
+		Migration:      m.parse(),
 	}
 	for _, r := range meta.OwnerReferences {
 		if r.isControllerOfKind("VirtualMachine") && r.Name == meta.Name {

@@ -79,6 +79,7 @@ type HealthFacts struct {
 	foreignPods   []foreignPod
 	runningPods   []runningPod
 	launchers     map[podName]launcher
+	machines      source[[]machine]                     // only if the scope is everything
 	instances     source[map[string]instance]           // by UID; see readVMs
 	added         map[string][]string                   // see findAddedInterfaces; Judge sets it
 	definitions   source[map[string]podnetwork.Network] // the NetworkAttachmentDefinitions, by NAMESPACE/NAME

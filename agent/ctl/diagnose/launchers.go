@@ -110,6 +110,11 @@ func (f *HealthFacts) readVMs(ctx context.Context, c *store.Cluster, services []
 	for _, l := range f.listUncarriedLaunchers() {
 		wanted = append(wanted, l.vm)
 	}
+	for _, m := range f.machines.value {
+		if l := m.Meta.Launcher; l != nil {
+			wanted = append(wanted, owners.VMName{Namespace: m.Namespace, Name: l.VMI})
+		}
+	}
 	f.instances = sourceOf(readInstances(ctx, c, f.onlyNamespace, wanted))
 	if len(f.vmServices.value) > 0 {
 		f.vmServices.err = f.instances.err

@@ -36,6 +36,7 @@ type inventory struct {
 	foreign            map[podName]foreignPod
 	running            []runningPod
 	launchers          map[podName]launcher
+	machines           map[podName]machine
 	announcers         map[string]bool
 	hasCalico          bool
 }
@@ -48,7 +49,7 @@ func newInventory(pools []pool.Pool) *inventory {
 		pools: pools, nodes: map[string]nodeFacts{}, tellingNodes: map[string]corev1.Node{}, tellingPods: map[string]corev1.Pod{},
 		agents: map[podName]agents.Agent{}, collectors: map[podName]agents.Agent{}, proxies: map[string]agents.Agent{}, enforcerSince: map[string]time.Time{},
 		pending: map[podName]pendingPod{}, foreign: map[podName]foreignPod{}, launchers: map[podName]launcher{}, announcers: map[string]bool{},
-		multus: map[string]agents.Agent{},
+		multus: map[string]agents.Agent{}, machines: map[podName]machine{},
 	}
 }
 
@@ -133,8 +134,12 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 	case nodepod.OfEnforcer:
 		in.enforcerSince[pod.Spec.NodeName] = pod.CreationTimestamp.Time
 	}
-	if running, matters := describeRunning(pod, in.pools); matters {
+	running, matters := describeRunning(pod, in.pools)
+	if matters {
 		in.running = append(in.running, running)
+	}
+	if m, isMachine := describeMachine(pod, running.networks); isMachine {
+		in.machines[name()] = m
 	}
 	if l, isLauncher := describeLauncher(pod); isLauncher {
 		in.launchers[name()] = l

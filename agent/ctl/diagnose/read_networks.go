@@ -37,9 +37,14 @@ type runningPod struct {
 	unmet           string   // the key by which it asks another product for an IP of our pools, and has not got it
 }
 
+// isRunning reports whether a pod has its own network, and is not ending.
+func isRunning(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodRunning && !pod.Spec.HostNetwork && pod.DeletionTimestamp == nil && !kubeobjects.LacksSandbox(pod)
+}
+
 // describeRunning leaves out the ordinary pods of a tunnelled pod network, which are most of a large cluster.
 func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters bool) {
-	if pod.Status.Phase != corev1.PodRunning || pod.Spec.HostNetwork || pod.DeletionTimestamp != nil || kubeobjects.LacksSandbox(pod) {
+	if !isRunning(pod) {
 		return p, false
 	}
 	p = runningPod{

@@ -3,7 +3,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -59,41 +58,10 @@ func (f HealthFacts) addMisfittingIPs(p *Part) {
 	}
 }
 
-// isOutsideNetwork reports whether addr lies in none of the pools of a network that Allod serves. If none of these pools
-// exists, the network is at fault, and has its own finding.
+// isOutsideNetwork reports whether addr lies in none of the pools of a network that Allod serves.
 func (f HealthFacts) isOutsideNetwork(definition string, addr netip.Addr) bool {
 	network := f.definitions.value[definition]
-	lacksPools := len(network.Request.ListPools()) > 0 && len(f.describePoolsOf(definition)) == 0
-	return network.IsServed() && !lacksPools && !podrequest.IsInPoolsOf(serve.RequestOf(network.Request), addr, f.snapshot.value.AllPools())
-}
-
-// addMisfittingReservations warns of the interfaces whose MAC reservation lies outside the pools of their network, as after a
-// move to another subnet. An ADD gives them an automatic IP.
-func (f HealthFacts) addMisfittingReservations(p *Part) {
-	reserved := map[string][]pool.MACEntry{} // by MAC address
-	for _, e := range pool.ListMACEntries(f.snapshot.value.AllReservations()...) {
-		reserved[e.MAC] = append(reserved[e.MAC], e)
-	}
-	var pods groups[string, string] // by definition
-	examples := map[string]pool.MACEntry{}
-	for _, pod := range f.runningPods {
-		for _, n := range pod.networks {
-			mac, _ := pool.ParseMAC(n.MAC) // Multus starts no pod with a malformed one.
-			entries := reserved[mac]
-			fits := func(e pool.MACEntry) bool { return !f.isOutsideNetwork(n.Definition(), e.Addr) }
-			if len(entries) > 0 && slices.Contains(f.added[pod.uid], n.Interface) && !pod.mayAskForIP() && !slices.ContainsFunc(entries, fits) {
-				pods.add(n.Definition(), pod.name)
-				examples[n.Definition()] = cmp.Or(examples[n.Definition()], entries[0])
-			}
-		}
-	}
-	for name, pods := range pods.all {
-		p.add(Finding{
-			Code: "ReservationOutsideNetwork", Pods: pods, Lead: forDetails, Command: problem.OwnCommand("explain pod %s", pods[0]),
-			Cause:    fmt.Sprintf("The MAC reservation of %s does not apply, because its IP is outside the pools of network %s.", nameAll("pod", pods), name),
-			Evidence: append([]string{fmt.Sprintf("%s is reserved for %s.", examples[name].Addr, examples[name])}, f.describePoolsOf(name)...),
-		})
-	}
+	return network.IsServed() && !f.lacksPools(network.Request.ListPools()) && !podrequest.IsInPoolsOf(serve.RequestOf(network.Request), addr, f.snapshot.value.AllPools())
 }
 
 // mayAskForIP reports whether the pod names an IP, or has the annotation whose entries can.

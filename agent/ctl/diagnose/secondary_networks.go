@@ -45,7 +45,11 @@ func (f HealthFacts) addSecondaryNetworks(p *Part, earlier causes) (summary stri
 	}
 	f.addMissingNetworks(p)
 	f.addMisfittingIPs(p)
-	f.addMisfittingReservations(p)
+	if f.machines.err != nil {
+		p.add(unreadFinding("the namespaces or VMs of running pods", f.machines.err))
+	}
+	f.addUnmetReservations(p)
+	f.addGuestsWithClusterDNS(p)
 	return summary
 }
 

@@ -134,18 +134,6 @@ func TestBesideAnotherPlugin(t *testing.T) {
 	has := map[string]string{multus.NetworksKey: "lan", multus.StatusKey: `[{"name": "shop/lan", "interface": "net1", "ips": ["192.168.10.5"]}]`}
 	const own, other, wrongPool = "10.0.0.1", `"type": "whereabouts"`, `"type": "allod", "ipv4Pools": ["lna"]`
 	const withRouter = `"type": "allod", "ipv4Pools": ["lan"], "routes": [{"dst": "10.9.0.0/16", "gw": "192.168.10.2"}]`
-	reserveForMAC := func(f *HealthFacts, addrs ...string) *runningPod {
-		f.runPod(own, has)
-		f.runningPods[0].networks[0].MAC = "02-00-00-00-10-4A"
-		f.fillPoolOn(t, "net1", f.defaultPool(), 1)
-		f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"], "routes": []`)
-		entry := pool.MACReservation{MAC: "02:00:00:00:10:4a"}
-		for _, addr := range addrs {
-			entry.Addrs = append(entry.Addrs, netip.MustParseAddr(addr))
-		}
-		f.snapshot.value.Reservations = []pool.Reservation{{Name: "cameras", Hosts: []pool.MACReservation{entry}}}
-		return &f.runningPods[0]
-	}
 	takeRouterIP := func(f *HealthFacts) *runningPod {
 		f.defineLAN(withRouter)
 		f.fillPoolOn(t, "net1", f.defaultPool(), 2)
@@ -290,9 +278,6 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.addPool("lna", "10.9.0.0/24")
 			f.defineLAN(wrongPool + `, "routes": []`)
 		}, "warning AddressOutsideNetwork [] explain"},
-		"a reservation in another subnet": {func(f *HealthFacts) { reserveForMAC(f, "10.9.0.40") }, "warning ReservationOutsideNetwork [shop/web] explain"},
-		"a reservation in both subnets":   {func(f *HealthFacts) { reserveForMAC(f, "10.9.0.40", "192.168.10.5") }, ""},
-		"an annotation wins anyway":       {func(f *HealthFacts) { reserveForMAC(f, "10.9.0.40").ours = []string{annotation.AddrsKey} }, ""},
 		"a static IP, and the network's pool is missing": {func(f *HealthFacts) {
 			f.runPod(own, has)
 			f.runningPods[0].ours = []string{annotation.AddrsKey}

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/kubeobjects"
@@ -35,7 +36,10 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part,
 	if err != nil {
 		return err
 	}
-	requests := requestCase{s: k.s, name: e.Pod.Pod, ns: ns, pod: p, node: pool.Node{Name: e.Pod.Node, Labels: k.health.Labels}, eth0: k.network}
+	requests := requestCase{Pod: nextstart.Pod{
+		Records: k.s, Namespace: e.Pod.Namespace, Name: e.Pod.Pod, NamespaceMeta: ns, Meta: p,
+		Node: pool.Node{Name: e.Pod.Node, Labels: k.health.Labels}, PodNetwork: k.network.findKnownRequest(),
+	}}
 	e.Findings.addAll(requests.describeAuthor(k.pod).explainNearMisses(p.NearMisses)...)
 	e.Findings.addAll(author{name: "namespace " + e.Pod.Namespace}.explainNearMisses(ns.NearMisses)...)
 
@@ -44,11 +48,11 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part,
 	maps.Copy(e.Annotations, p.Annotations)
 	maps.DeleteFunc(e.Annotations, func(key, _ string) bool { return strings.HasPrefix(key, "kubernetes.io/") })
 	if p.Launcher != nil { // Without the instance, the MAC addresses that KubeVirt has copied to the launcher count.
-		requests.vmi, _ = c.Reader.Instance(ctx, e.Pod.Namespace, p.Launcher.VMI)
+		requests.VMI, _ = c.Reader.Instance(ctx, e.Pod.Namespace, p.Launcher.VMI)
 	} else {
 		requests.reportedMACs = readReportedMACs(k.pod.Annotations)
 	}
-	interfaces, unread := requests.readInterfaces(ctx, live, e.Pod.Namespace, requests.listPlaces())
+	interfaces, skipped := requests.readInterfaces(ctx, live, requests.listPlaces())
 	isStarting := k.pod.Status.Phase == corev1.PodPending && len(e.Reports) == 0 && !kubeobjects.HasSandbox(k.pod)
 	fixed := listReservedAddrs(interfaces)
 	var awaited []podrequest.StaticRequest // the rehearsal covers only eth0, and an Event names the cause itself
@@ -61,12 +65,12 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part,
 	if err := part.AddAddresses(ctx, fixed...); err != nil { // other owners may have them
 		return err
 	}
-	requests.s = part.Snapshot()
+	requests.Records = part.Snapshot()
 	for i := range e.Addresses {
 		requests.addSource(&e.Addresses[i], interfaces)
 	}
 	found, _ := requests.explainNextStart(interfaces)
-	e.Findings.addAll(append(found, unread...)...)
+	e.Findings.addAll(append(skipped, found...)...)
 	if len(e.Annotations) > 0 {
 		e.Networks = listNetworkRows(interfaces)
 	}

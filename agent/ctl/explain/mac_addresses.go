@@ -29,7 +29,7 @@ func readReportedMACs(annotations map[string]string) map[string]string {
 
 // findMAC returns the MAC address of an interface, or "". Only a fixed one finds its reservation.
 func (k requestCase) findMAC(ifName string) (mac string, isFixed bool) {
-	if mac := podrequest.FindMAC(ifName, k.pod, k.vmi); mac != "" {
+	if mac := podrequest.FindMAC(ifName, k.Meta, k.VMI); mac != "" {
 		return mac, true
 	}
 	return k.reportedMACs[ifName], false
@@ -38,7 +38,7 @@ func (k requestCase) findMAC(ifName string) (mac string, isFixed bool) {
 // addMAC sets the MAC address in the row of an IP. The text mentions one that is not fixed only if there are MAC reservations.
 func (k requestCase) addMAC(row *view.HolderRow, ifName string, at snapshot.Place) {
 	mac, isFixed := k.findMAC(ifName)
-	reservations := k.s.In(at.AddressSpace).Reservations
+	reservations := k.Records.In(at.AddressSpace).Reservations
 	entries := pool.ListEntriesOfMAC(reservations, mac)
 	row.InterfaceMAC = mac
 	switch {
@@ -56,7 +56,7 @@ func (k requestCase) addMAC(row *view.HolderRow, ifName string, at snapshot.Plac
 // cannot apply. It returns the zero value otherwise.
 func (k requestCase) explainMAC(ifName string, at snapshot.Place) Finding {
 	mac, isFixed := k.findMAC(ifName)
-	reservations := k.s.In(at.AddressSpace).Reservations
+	reservations := k.Records.In(at.AddressSpace).Reservations
 	if entries := pool.ListEntriesOfMAC(reservations, mac); len(entries) > 0 && !isFixed {
 		return Finding{
 			What:   fmt.Sprintf("the reservation for %s does not apply to interface %s, because its MAC address is set where Allod cannot see it", entries[0], ifName),
@@ -72,7 +72,7 @@ func (k requestCase) explainMAC(ifName string, at snapshot.Place) Finding {
 		own = "the MAC address " + mac
 	}
 	return Finding{
-		What:   fmt.Sprintf("interface %s has %s and %s, but that IP is reserved for %s", ifName, at.Addr, own, other),
+		What:   fmt.Sprintf("interface %s has %s and %s, but that IP is reserved for %s", k.NameInterface(ifName), at.Addr, own, other),
 		Action: "If this is that machine, correct one of the two MAC addresses. Otherwise that machine cannot start until this one gives the IP up (docs/static-ips.md).",
 	}
 }

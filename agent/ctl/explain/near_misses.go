@@ -26,7 +26,7 @@ type author struct {
 
 // describeAuthor returns the author for the pod of k, whose whole object is p.
 func (k requestCase) describeAuthor(p *corev1.Pod) author {
-	a := author{name: "the pod", isVM: k.pod.Launcher != nil, annotations: p.Annotations}
+	a := author{name: "the pod", isVM: k.Meta.Launcher != nil, annotations: p.Annotations}
 	_, recorded := k.findInterfaces()
 	for _, addr := range kube.PodStateOf(p).ListReported() {
 		if _, isOurs := recorded[addr]; !isOurs || a.isVM {

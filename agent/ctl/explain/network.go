@@ -54,6 +54,14 @@ type podNetwork struct {
 	isServed      bool // the pods ask Allod, with a configuration that it accepts
 }
 
+// findKnownRequest returns what the network asks of Allod, or nil if it asks nothing, or is only assumed.
+func (n podNetwork) findKnownRequest() *agentapi.AddRequest {
+	if !n.isServed || n.Assumed != "" {
+		return nil
+	}
+	return &n.request
+}
+
 // networkOf returns the network in a node's report. If there is no report, or it does not show which plugin
 // allocates the IPs, networkOf assumes the default configuration. whyNoReport is used if report is nil.
 func networkOf(s snapshot.Snapshot, nodeName string, report *v1alpha1.NodeReport, whyNoReport string) podNetwork {

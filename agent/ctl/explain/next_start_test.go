@@ -13,11 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/snapshot"
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -253,16 +249,6 @@ func TestRehearsalOfAWaitingPod(t *testing.T) {
 			s.PutYAML("apiVersion: v1, kind: Pod, metadata: {namespace: shop, name: app, uid: app, annotations: {" + tt.ofPod + "}}, spec: {nodeName: n0}")
 			expectWords(t, s, "pod/app", tt.want...)
 		})
-	}
-}
-
-func TestTargetOfAMigrationHasTheIPOfItsGuest(t *testing.T) {
-	at := snapshot.Place{Addr: netip.MustParseAddr("10.1.0.21")}
-	at.Slot.Active, at.Slot.Alternate = block.Owner{PodUID: "source"}, block.Owner{PodUID: "target", MigrationUID: "m"}
-	var i interfaceCase
-	i.request.V4.Count, i.request.Fixed = 1, []choice.FixedIP{{Addr: netip.MustParseAddr("10.1.0.6"), Source: choice.Reserved}}
-	if got := (requestCase{pod: kube.Meta{UID: "target"}}).findSource(i, at); got != choice.Guest {
-		t.Errorf("got %q", got)
 	}
 }
 

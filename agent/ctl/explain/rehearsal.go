@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/kube"
@@ -94,24 +95,13 @@ func poolRequests(s snapshot.Snapshot, add choice.Request, host pool.Node) []poo
 		r.Node, r.NodeNetwork = host, s.Settings().NodeNetwork == datastore.NetworkEnabled
 		fixed := slices.DeleteFunc(add.ListFixed(), func(a netip.Addr) bool { return pool.FamilyOf(a) != family })
 		if len(fixed) > 0 {
-			r.Addr, r.Requested = fixed[0], poolsContaining(s.In(add.AddressSpace).Pools, fixed)
+			r.Addr, r.Requested = fixed[0], nextstart.NamePoolsContaining(s.In(add.AddressSpace).Pools, fixed)
 		}
 		if add.Of(family).Count > 0 && (len(fixed) == 0 || len(r.Requested) > 0) {
 			requests = append(requests, r)
 		}
 	}
 	return requests
-}
-
-// poolsContaining names the pools that contain any of the addresses.
-func poolsContaining(pools []pool.Pool, addrs []netip.Addr) []string {
-	var names []string
-	for _, p := range pools {
-		if slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
-			names = append(names, p.Name)
-		}
-	}
-	return names
 }
 
 // PoolChoice says whether a pool is eligible for the eth0 of a pod.

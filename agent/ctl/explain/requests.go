@@ -10,54 +10,34 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/vmipam"
 )
 
 // requestCase compares what the annotations of a pod ask for with what the pod has got.
 type requestCase struct {
-	s       snapshot.Snapshot
-	name    string
-	ns, pod kube.Meta
-
-	// readInterfaces needs the other fields too.
-	node pool.Node       // without a name for a stopped VM, and without labels if the account may not read them
-	eth0 podNetwork      // of the node
-	vmi  vmipam.Instance // zero unless it has been read
-
+	nextstart.Pod
 	reportedMACs map[string]string // by interface; none for a launcher, whose guest can have others
 }
 
-func (k requestCase) isPod(o block.Owner) bool { return k.pod.Is(o.PodUID) && o.Claim == "" } // no annotation applies to a DRA device
-
 // listPlaces returns the addresses of the pod.
 func (k requestCase) listPlaces() []snapshot.Place {
-	return k.s.WhereInAllSpaces(func(s block.Slot) bool {
-		return s.State == block.Allocated && (k.isPod(s.Active) || k.isPod(s.Alternate))
+	return k.Records.WhereInAllSpaces(func(s block.Slot) bool {
+		return s.State == block.Allocated && (k.Is(s.Active) || k.Is(s.Alternate))
 	})
-}
-
-// ownerAt returns the pod as it is recorded for one of its addresses.
-func (k requestCase) ownerAt(at snapshot.Place) block.Owner {
-	if k.isPod(at.Slot.Alternate) {
-		return at.Slot.Alternate
-	}
-	return at.Slot.Active
 }
 
 // findInterfaces returns the interfaces on which the pod has addresses, in order, and the interface of each address.
 func (k requestCase) findInterfaces() (joined []agentapi.Attachment, of map[netip.Addr]agentapi.Attachment) {
 	of = map[netip.Addr]agentapi.Attachment{}
 	for _, at := range k.listPlaces() {
-		o := k.ownerAt(at)
+		o := k.OwnerAt(at)
 		of[at.Addr] = agentapi.Attachment{Network: o.Network, IfName: o.IfName}
 		if !slices.Contains(joined, of[at.Addr]) {
 			joined = append(joined, of[at.Addr])
@@ -70,8 +50,8 @@ func (k requestCase) findInterfaces() (joined []agentapi.Attachment, of map[neti
 // explainOccupied names the other pods that have the static IPs of a pod. Its ADD may be waiting for them.
 func (k requestCase) explainOccupied(static []podrequest.StaticRequest) (all findings) {
 	for _, asked := range static {
-		for _, at := range k.s.FindInAllSpaces(asked.Addr) {
-			if holders := at.Slot.Sandboxes(); len(holders) > 0 && !slices.ContainsFunc(holders, k.isPod) {
+		for _, at := range k.Records.FindInAllSpaces(asked.Addr) {
+			if holders := at.Slot.Sandboxes(); len(holders) > 0 && !slices.ContainsFunc(holders, k.Is) {
 				all.addAll(Finding{
 					What:   fmt.Sprintf("pod %s still has %s%s, which %s asks for", holders[0].PodName(), asked.Addr, output.InSpace(at.AddressSpace), asked.By),
 					Action: "If that pod is being deleted, this one waits for its end. To see its state:", Command: problem.OwnCommand("who-has %s", asked.Addr.String()),
@@ -88,7 +68,7 @@ func (k requestCase) explainIneffective(ctx context.Context, live podrequest.Liv
 	if len(joined) == 0 {
 		return nil // the pod has not started, or not on a network of Allod
 	}
-	if unused := podrequest.ListUnusedEntries(joined, k.ns, k.pod); len(unused) > 0 {
+	if unused := podrequest.ListUnusedEntries(joined, k.NamespaceMeta, k.Meta); len(unused) > 0 {
 		var names []string
 		for _, a := range joined {
 			names = append(names, fmt.Sprintf("%q", a.Network))
@@ -96,11 +76,11 @@ func (k requestCase) explainIneffective(ctx context.Context, live podrequest.Liv
 		all.add("these entries have no effect, because no interface of the pod is on their network: "+strings.Join(unused, ", "),
 			"Each key must be the name in the network's CNI configuration: "+strings.Join(slices.Compact(names), ", ")+".")
 	}
-	static := podrequest.ListAllStatic(k.name, k.pod)
+	static := podrequest.ListAllStatic(k.Name, k.Meta)
 	if len(static) == 0 {
 		return all
 	}
-	networks, err := podrequest.ReadNetworks(ctx, live, k.pod)
+	networks, err := podrequest.ReadNetworks(ctx, live, k.Meta)
 	if err != nil {
 		all.add("whether the static IPs fit their networks is unknown: "+output.OneLine(err), "")
 	}
@@ -111,7 +91,7 @@ func (k requestCase) explainIneffective(ctx context.Context, live podrequest.Liv
 		case !hasGot:
 			all.add(fmt.Sprintf("no interface has got %s, which %s asks for", asked.Addr, asked.By),
 				"An annotation counts when the pod starts, and an entry for a network replaces all other annotations there. Correct it, and restart the pod or the VM.")
-		case i >= 0 && !podrequest.IsInPoolsOf(serve.RequestOf(networks[i]), asked.Addr, k.s.AllPools()):
+		case i >= 0 && !podrequest.IsInPoolsOf(serve.RequestOf(networks[i]), asked.Addr, k.Records.AllPools()):
 			all.add(fmt.Sprintf("%s is outside the pools of network %q, so it may not work on %s", asked.Addr, on.Network, on.IfName),
 				"Choose an IP of "+strings.Join(networks[i].ListPools(), ", ")+" in "+asked.By+".")
 		}

@@ -41,8 +41,9 @@ func TestRequestsWithoutTheirEffect(t *testing.T) {
 		if err := errors.Join(errNew, err); err != nil {
 			t.Fatal(err)
 		}
-		k := requestCase{pod: kube.Meta{UID: "u1", Networks: multus.ParseNetworks(tt.network, "shop"), Annotations: map[string]string{tt.key: tt.value}}}
-		k.s.Blocks, k.s.Pools = []snapshot.Block{{Block: b}}, []pool.Pool{{Name: "lan", Spec: pool.Spec{CIDR: cidr}.WithDefaults()}}
+		var k requestCase
+		k.Meta = kube.Meta{UID: "u1", Networks: multus.ParseNetworks(tt.network, "shop"), Annotations: map[string]string{tt.key: tt.value}}
+		k.Records.Blocks, k.Records.Pools = []snapshot.Block{{Block: b}}, []pool.Pool{{Name: "lan", Spec: pool.Spec{CIDR: cidr}.WithDefaults()}}
 		if got := k.explainIneffective(t.Context(), poolPerNetwork{}); (len(got) == 0) != (tt.named == "") || !strings.Contains(fmt.Sprint(got), tt.named) {
 			t.Errorf("%+v: %v", tt, got)
 		}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"path"
 	"slices"
 	"time"
@@ -51,7 +52,11 @@ type VMExplanation struct {
 	// Whether the VM keeps its addresses. Both are empty if the VM does not exist or cannot be read.
 	SurvivesRestart   survival `json:"survivesRestart,omitempty"`
 	SurvivesMigration survival `json:"survivesMigration,omitempty"`
-	Findings          findings `json:"findings"`
+	// DNS is what KubeVirt offers the guest, by its launcher, or by the template of a stopped VM. It is nil if that is unknown.
+	DNS *diagnose.DNS `json:"dns,omitempty"`
+	// HasMigrated says that the guest may have its gateway and DNS servers from an earlier launcher.
+	HasMigrated bool     `json:"hasMigrated,omitempty"`
+	Findings    findings `json:"findings"`
 
 	whyItWaits Finding // the one of Findings with which the text begins, or zero
 }
@@ -61,6 +66,11 @@ type VMAddressRow struct {
 	view.HolderRow `json:",inline"`
 	// RoutedTo is the node to which the other nodes send the packets; "" if Allod does not route the pool.
 	RoutedTo string `json:"routedTo,omitempty"`
+	// InterfaceName is the name of the interface in the VM's spec.
+	InterfaceName string `json:"interfaceName,omitempty"`
+	// Gateway is the one that the launcher got at its start, if Multus reports that. PoolGateway is the pool's present one.
+	Gateway     netip.Addr `json:"gateway,omitzero"`
+	PoolGateway netip.Addr `json:"poolGateway,omitzero"`
 }
 
 // vmCase is the input of "explain vm". Its methods do no I/O.
@@ -214,6 +224,7 @@ func (v vmCase) buildExplanation() *VMExplanation {
 		v.explainIPAMClaims(e, earlier)
 	default:
 		e.Findings.addAll(v.ofTargets...)
+		v.addGuestSettings(e, own)
 		v.explainPresentState(e, own)
 		v.explainSurvival(e, own)
 		v.explainMissingMACs(e, own)
@@ -290,12 +301,13 @@ func (e *VMExplanation) writeTo(p page) {
 	for _, a := range e.Addresses {
 		other := a.AlternateOrZero()
 		p.writeField("Allocation",
-			fmt.Sprintf("%s from pool %s, %s on network %s", a.Address, a.Pool, a.IfName, a.Network),
-			a.SourceDetails, a.MACDetails,
+			fmt.Sprintf("%s from pool %s, interface %s on network %s", a.Address, a.Pool, cmp.Or(a.InterfaceName, a.IfName), a.Network),
+			a.SourceDetails, a.MACDetails, e.describeGateway(a),
 			output.Prefixed("active pod ", a.Pod+output.Prefixed(" on ", a.Node)),
 			output.Prefixed("alternate pod ", other.Pod+output.Prefixed(" on ", other.Node)),
 			output.Prefixed("traffic goes to ", a.describeTrafficTarget()), a.Why)
 	}
+	p.writeField("DNS servers", e.describeDNS())
 	p.writeAllocations("Deleted VM", e.Earlier)
 	p.writeFindings(others)
 }
@@ -375,9 +387,7 @@ func readPodNetwork(ctx context.Context, c *store.Cluster, v *vmCase, places []s
 	v.eth0 = networkOf(v.s, node, report, "the node has no report")
 }
 
-func isOfEth0(at snapshot.Place) bool {
-	return cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) == vmipam.FirstInterface
-}
+func isOfEth0(at snapshot.Place) bool { return linkOf(at) == vmipam.FirstInterface }
 
 // otherNode stands for all nodes if the account may not list them. No selector matches it and it has no block, so an IP
 // that can move there can move anywhere.

@@ -163,8 +163,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 // MAC address. After a migration that server answers only the MAC address of the new pod, which the guest does not have.
 func (v vmCase) explainMissingMACs(e *VMExplanation, own []snapshot.Place) {
 	for _, at := range own {
-		link := cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface)
-		if at.Addr.Is4() && slices.Contains(v.vmi.BridgedLinks, link) && v.vmi.MACs[link] == "" {
+		if hasLease(v.vmi, at) && v.vmi.MACs[linkOf(at)] == "" {
 			e.Findings.add(fmt.Sprintf("the interface with %s has no macAddress, so before KubeVirt 1.9 the guest gets no DHCP answer when it reboots after a migration", at.Addr),
 				"Set a unique macAddress on that interface in the VM's template, and restart the VM.")
 		}

@@ -9,8 +9,10 @@ import (
 	"net/netip"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -32,8 +34,8 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 	if v.spec.err != nil {
 		all.add("the annotations of the VM were not checked: "+output.OneLine(v.spec.err), "")
 	}
-	macs := template.spec.MapMACs()
-	reserved := listAddrsOfMACs(v.s, macs)
+	next := template.predictInstance(v.vmUID)
+	reserved := listAddrsOfMACs(v.s, next.MACs)
 	if err := part.AddAddresses(ctx, reserved...); err != nil { // other owners may have them
 		return err
 	}
@@ -44,14 +46,17 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 	a := author{name: "the VM", isVM: true, annotations: map[string]string{}}
 	maps.Copy(a.annotations, own)
 	maps.DeleteFunc(a.annotations, func(key, _ string) bool { return annotation.Ours(key) })
-	requests := requestCase{s: v.s, name: v.Name, pod: template.predictLauncher(v.VMName, places), eth0: v.eth0, vmi: vmipam.Instance{UID: v.vmUID, MACs: macs}}
+	requests := requestCase{Pod: nextstart.Pod{
+		Records: v.s, Namespace: v.Namespace, Name: v.Name, Meta: template.predictLauncher(v.VMName, places), PodNetwork: v.eth0.findKnownRequest(),
+		VMI: next,
+	}}
 	if v.launcher != nil {
 		launcher := kube.PodStateOf(v.launcher)
-		requests.name, requests.pod, requests.vmi = launcher.Name, launcher.Meta, v.vmi
+		requests.Name, requests.Meta, requests.VMI = launcher.Name, launcher.Meta, v.vmi
 		if i := slices.IndexFunc(v.nodes, func(n pool.Node) bool { return n.Name == launcher.Node }); i >= 0 {
-			requests.node = v.nodes[i]
+			requests.Node = v.nodes[i]
 		} else if v.areNodesRefused {
-			requests.node.Name = launcher.Node
+			requests.Node.Name = launcher.Node
 		}
 		all.addAll(requests.explainIneffective(ctx, c.Reader)...)
 		maps.Copy(a.annotations, v.launcher.Annotations)
@@ -79,21 +84,19 @@ func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requ
 		return
 	}
 	var err error
-	if k.ns, err = c.Reader.Namespace(ctx, v.Namespace); err != nil {
+	if k.NamespaceMeta, err = c.Reader.Namespace(ctx, v.Namespace); err != nil {
 		e.Findings.addAll(cannotTell("what the VM's next start would get", err))
 		e.SurvivesRestart.lowerTo(survivalUnknown)
 		return
 	}
-	interfaces, unread := k.readInterfaces(ctx, c.Reader, v.Namespace, places)
+	interfaces, skipped := k.readInterfaces(ctx, c.Reader, places)
 	for i := range e.Addresses {
 		k.addSource(&e.Addresses[i].HolderRow, interfaces)
 	}
 	found, afterRestart := k.explainNextStart(interfaces)
-	e.Findings.addAll(append(found, unread...)...)
+	e.Findings.addAll(append(skipped, found...)...)
+	k.explainGuestSettings(e, interfaces)
 	e.SurvivesRestart.lowerTo(afterRestart)
-	if len(unread) > 0 {
-		e.SurvivesRestart.lowerTo(survivalUnknown)
-	}
 }
 
 // listStaticIPs returns the IPs that a migration and a restart both ask for: the running launcher names them, and so does the
@@ -120,8 +123,18 @@ type vmSpec struct {
 
 // vmTemplate is the template of a VirtualMachine.
 type vmTemplate struct {
-	meta metav1.ObjectMeta
-	spec guest.Spec
+	meta      metav1.ObjectMeta
+	spec      guest.Spec
+	dnsPolicy corev1.DNSPolicy
+	dnsConfig *corev1.PodDNSConfig
+}
+
+// predictInstance returns what is known about the next instance of a VM.
+func (t vmTemplate) predictInstance(vmUID string) vmipam.Instance {
+	return vmipam.Instance{
+		UID: vmUID, MACs: t.spec.MapMACs(), InterfaceNames: t.spec.MapNames(),
+		BridgedLinks: t.spec.ListLinks(guest.Interface.IsBridged), LacksPodIP: t.spec.LacksPodIP(),
+	}
 }
 
 // predictLauncher returns the pod that KubeVirt would create for a stopped VM, which has these addresses.
@@ -160,11 +173,16 @@ func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) vmSpec {
 		Spec struct {
 			Template struct {
 				Metadata metav1.ObjectMeta
-				Spec     guest.Spec
+				Spec     struct {
+					guest.Spec
+					DNSPolicy corev1.DNSPolicy
+					DNSConfig *corev1.PodDNSConfig
+				}
 			}
 		}
 	}
 	text, _ := object.MarshalJSON() // it has just been decoded
 	err = json.Unmarshal(text, &vm)
-	return vmSpec{object.GetAnnotations(), vmTemplate{vm.Spec.Template.Metadata, vm.Spec.Template.Spec}, err}
+	t := vm.Spec.Template
+	return vmSpec{object.GetAnnotations(), vmTemplate{t.Metadata, t.Spec.Spec, t.Spec.DNSPolicy, t.Spec.DNSConfig}, err}
 }

@@ -201,6 +201,18 @@ var causes = []Cause{
 		"ReservationOutsideNetwork", SecondNetwork, Warning, 0, "A MAC reservation is outside the pools of its interface's network, so it does not apply.",
 		"Correct the IP in the IPReservation before the pod or the VM restarts.",
 	},
+	{
+		"ReservationNotApplied", All, Warning, 0, "A running pod or VM has another IP than its MAC reservation, which is new or has changed.",
+		"Restart the VM, or create the pod again. A live migration keeps the present IP.",
+	},
+	{
+		"ReservationBlocked", All, Warning, 0, "A running pod or VM would not get its reserved IP at its next start, for example because another owner has it, or the reservation excludes the namespace.",
+		"Do not restart it yet. First remove that obstacle, or correct the IPReservation or the interface's MAC address.",
+	},
+	{
+		"GuestHasClusterDNS", SecondNetwork, Note, 0, "A VM has only a LAN, but its guest is offered the cluster's DNS server.",
+		`Unless the guest sets its own DNS servers, follow "Set the DNS servers for the network" in docs/vm-import.md, or set dnsPolicy: None and dnsConfig in the VM's template. Then restart the VM.`,
+	},
 	{"AddressOutsideNetwork", SecondNetwork, Warning, 0, "A static IP is outside the pools of its network.", "Correct the IP in the pod's template."},
 	{"AnnotationIgnored", All, Warning, 0, "An annotation for Allod has no effect.", "Correct the pod's template or its network."},
 	{"PodsStalled", All, Warning, 0, "Pods wait for their sandbox without an error, so a CNI plugin may be hanging.", "Look for a hung CNI plugin."},

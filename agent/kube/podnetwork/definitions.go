@@ -43,5 +43,7 @@ func ReadDefinition(ctx context.Context, api dynamic.Interface, namespace, name 
 
 func parseObject(o *unstructured.Unstructured) Network {
 	config, _, _ := unstructured.NestedString(o.Object, "spec", "config")
-	return ParseDefinition(config, o.GetName())
+	network := ParseDefinition(config, o.GetName())
+	network.Config = config
+	return network
 }

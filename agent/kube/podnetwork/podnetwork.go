@@ -51,6 +51,8 @@ type Network struct {
 	Refusal error
 	// Paths has the programs, sockets and files that it names.
 	Paths []hostpaths.Section
+	// Config is the text of its definition, if [ListDefinitions] or [ReadDefinition] has read that.
+	Config string
 }
 
 // IsServed reports whether the pods ask Allod for addresses, with a valid configuration.

@@ -49,6 +49,8 @@ func (s *site) followFromVM(ctx context.Context) *vm {
 	s.follow(ctx, stepCheck)
 	v := &vm{site: s, name: "db", ip: reservedIP, client: s.Router.Netns}
 	v.expectConfigured(ctx)
+	Expect(strings.Join(strings.Fields(s.run(ctx, "kubectl allod explain vm shop/db -o json")), " ")).To(And(
+		ContainSubstring(`"interfaceName": "lan"`), ContainSubstring(`"gateway": "192.168.10.1"`), ContainSubstring(`"servers": [ "192.168.10.2", "192.168.10.3" ]`)))
 	expectOpen := openConnection(ctx, v.client, v.ip)
 	v.expectMigration(ctx, func() { s.follow(ctx, stepMigrate) })
 	expectOpen()

@@ -116,7 +116,7 @@ var _ = Describe("In a shared cluster", Ordered, ContinueOnFailure, func() {
 	})
 
 	It("the author of a network has no program run and no file made", func(ctx SpecContext) {
-		Expect(cluster.Server.Apply(ctx, []byte(definitionsCRD))).To(Succeed())
+		Expect(cluster.Server.Apply(ctx, []byte(apiserver.NetworksCRD))).To(Succeed())
 		dir, program := GinkgoT().TempDir(), filepath.Join(GinkgoT().TempDir(), "program")
 		Expect(os.WriteFile(program, []byte("#!/bin/sh\n>"+dir+"/ran\n"), 0o700)).To(Succeed())
 		removeAgent(ctx, node1) // direct mode uses all paths
@@ -139,14 +139,3 @@ var _ = Describe("In a shared cluster", Ordered, ContinueOnFailure, func() {
 		Expect(os.ReadDir(dir)).To(BeEmpty())
 	})
 })
-
-const definitionsCRD = `
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: { name: network-attachment-definitions.k8s.cni.cncf.io }
-spec:
-  group: k8s.cni.cncf.io
-  scope: Namespaced
-  names: { plural: network-attachment-definitions, kind: NetworkAttachmentDefinition }
-  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } } }]
-`

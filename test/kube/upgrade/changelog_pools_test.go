@@ -23,17 +23,6 @@ import (
 	"github.com/allod/allod/test/kube/lab"
 )
 
-const definitionsCRD = `
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: { name: network-attachment-definitions.k8s.cni.cncf.io }
-spec:
-  group: k8s.cni.cncf.io
-  scope: Namespaced
-  names: { plural: network-attachment-definitions, kind: NetworkAttachmentDefinition }
-  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } } }]
-`
-
 // ownPools are the pools that the released manual describes without an example, or that its migrations make.
 // The step marks only one of "annotated" and "forgotten".
 var ownPools = lab.Pool("annotated", "10.80.0.0/24", "assignmentMode: Manual") +
@@ -199,7 +188,7 @@ func newSite(ctx context.Context) *site {
 	must(s.node.Run(ctx, `ip link add br0 up type bridge; ip link set eth2 master br0
 		ip address add 192.168.10.11/24 dev eth1; ip address add 192.168.30.11/24 dev eth1`))
 
-	s.apply(ctx, definitionsCRD)
+	s.apply(ctx, apiserver.NetworksCRD)
 	s.run(ctx, "kubectl wait --for condition=Established crd/network-attachment-definitions.k8s.cni.cncf.io")
 	s.apply(ctx, ownPools)
 	for _, example := range [][2]string{

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nextstart
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Verdict says what a new start does about the MAC reservation of an interface.
+type Verdict uint8
+
+// The verdicts.
+const (
+	// Agrees says that the interface keeps its reserved IP, or has no reservation in that IP family.
+	Agrees Verdict = iota
+	// AwaitsStart says that the next start gets the reserved IP in place of the present one.
+	AwaitsStart
+	// StartWaits says that another owner has the reserved IP.
+	StartWaits
+	// Excluded says that the ADD will be refused, because the reservation is for other namespaces.
+	Excluded
+	// StartFails says that the ADD will be refused for another reason.
+	StartFails
+	// Overridden says that the interface names its IP, which wins.
+	Overridden
+	// OutsideNetwork says that the reserved IP lies in no pool that the interface may use.
+	OutsideNetwork
+	// Unknown says that the next start depends on something that could not be read.
+	Unknown
+)
+
+// Comparison is the result of [Pod.CompareWithReservation].
+type Comparison struct {
+	Verdict Verdict
+	// Entry is the reservation of the interface in the address's family, or zero. Of several it is the one that the next start
+	// asks for, or else the one that the interface has.
+	Entry        pool.MACEntry
+	What, Action string // a clause and its advice, unless the verdict is Agrees
+}
+
+// CompareWithReservation compares an address of an interface with what the next start will make of its MAC reservation.
+func (p Pod) CompareWithReservation(i Interface, at snapshot.Place) (c Comparison) {
+	r, space := i.Request, p.Records.In(at.AddressSpace)
+	start := p.Predict(i)
+	next := start.findIP(at.Addr)
+	entries := pool.ListEntriesOfMAC(space.Reservations, podrequest.FindMAC(r.Sent.IfName, p.Meta, p.VMI))
+	entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return e.Addr.Is4() != at.Addr.Is4() })
+	own := slices.IndexFunc(entries, func(e pool.MACEntry) bool { return e.Addr == at.Addr })
+	asked := slices.IndexFunc(entries, func(e pool.MACEntry) bool { return e.Addr == next.Addr && next.Source == choice.Reserved })
+	switch {
+	case asked >= 0:
+		c.Entry = entries[asked]
+	case len(entries) > 0:
+		c.Entry = entries[max(own, 0)]
+	}
+	has := fmt.Sprintf("interface %s has %s, ", p.NameInterface(r.Sent.IfName), at.Addr)
+	differs := c.Entry.Addr.IsValid() && c.Entry.Addr != at.Addr
+	if differs {
+		has += fmt.Sprintf("and not %s, ", c.Entry.Addr)
+	}
+	has += fmt.Sprintf("which IPReservation %s reserves for its MAC address %s", c.Entry.Reservation, c.Entry.MAC)
+
+	lead := ""
+	if differs {
+		lead = has + ", and "
+	}
+	switch verdict, obstacle := p.findRefusal(i, start); {
+	case i.WhyUnknown != "":
+		return c.conclude(Unknown, lead+"what interface "+p.NameInterface(r.Sent.IfName)+" gets at its next start is unknown, because "+i.WhyUnknown, "")
+	case obstacle != "":
+		return c.conclude(verdict, lead+"the next start will fail: "+obstacle, "Correct that before the pod or the VM restarts.")
+	case len(entries) == 0, !differs && r.IsStatic(pool.FamilyOf(at.Addr)):
+		return c
+	case r.Has(choice.Named):
+		return c.conclude(Overridden, has+", because "+DescribeNaming(r)+" names the IP, and that wins",
+			"To use the reserved IP, remove that request, and restart the pod or the VM.")
+	case asked < 0:
+		return c.conclude(OutsideNetwork, has+", but the reservation does not apply",
+			"A MAC reservation counts only if its IP lies in a pool that the interface may use. That pool must belong to the network, and select the namespace and the node.")
+	}
+
+	holder := space.Find(next.Addr)[0].Slot
+	isOfSameVM := holder.Active.VMUID != "" && holder.Active.VMUID == at.Slot.Active.VMUID // it may change its interface
+	switch {
+	case holder.State == block.Allocated && !holder.IsForeign() && !isOfSameVM:
+		return c.conclude(StartWaits, has+", but "+holder.Owner().String()+" has that IP",
+			"Give that owner or the MAC reservation another IP. While that owner exists and has the IP, a start has to wait (docs/static-ips.md).")
+	case own >= 0:
+		return c.conclude(AwaitsStart, has+". The next start gets that IP, because it is the first that is reserved in this network",
+			fmt.Sprintf("To keep %s, list it first.", at.Addr))
+	}
+	return c.conclude(AwaitsStart, has, "A new or changed MAC reservation takes effect at the next start of the pod or the VM.")
+}
+
+func (c Comparison) conclude(v Verdict, what, action string) Comparison {
+	c.Verdict, c.What, c.Action = v, what, action
+	return c
+}
+
+// findRefusal says why the ADD of an interface will fail, or returns "".
+func (p Pod) findRefusal(i Interface, start Prediction) (Verdict, string) {
+	r, name := i.Request, p.NameInterface(i.Request.Sent.IfName)
+	if i.Refusal != "" {
+		return StartFails, i.Refusal
+	}
+	if refusal := start.refusal; refusal != nil {
+		why := fmt.Sprintf("%s is kept for interface %s, but %s", refusal.Addr, name, refusal.Verdict.Reason.For(problem.KubectlPlugin))
+		if refusal.Verdict.Cause == permit.OfOtherNamespace {
+			return Excluded, why
+		}
+		return StartFails, why
+	}
+	obstacle := ""
+	for _, ip := range start.decision.IPs {
+		if why := permit.FindExclusion(p.Records.In(r.AddressSpace).Reservations, ip.Addr, r.Namespace); why != "" {
+			return Excluded, fmt.Sprintf("interface %s asks for %s, but %s", name, ip.Addr, why)
+		}
+		obstacle = cmp.Or(obstacle, p.findObstacle(r, ip))
+	}
+	return StartFails, obstacle
+}
+
+// findObstacle says why a reserved IP cannot be allocated. It returns "" for any other IP, and for one that is kept already.
+func (p Pod) findObstacle(r podrequest.Request, ip choice.IP) string {
+	if ip.Source != choice.Reserved || ip.IsHeld {
+		return ""
+	}
+	reservations, pools := p.Records.In(r.AddressSpace).Reservations, p.listPools()
+	lead := fmt.Sprintf("%s is reserved for the MAC address of interface %s, but ", ip.Addr, p.NameInterface(r.Sent.IfName))
+	request := r.ToSelect(ip.Family)
+	request.Node, request.Addr, request.Requested = p.Node, ip.Addr, NamePoolsContaining(p.Records.In(r.AddressSpace).Pools, []netip.Addr{ip.Addr})
+	if len(request.Requested) == 0 {
+		return lead + "the edit that adds it to its pool is not active"
+	}
+	selected := pool.Select(pools, request)
+	if len(selected.Pools) == 0 {
+		return lead + "pool " + selected.Skipped[0].Pool + " is not eligible: " + selected.Skipped[0].Reason
+	}
+	if err := permit.CheckFitsLAN(pool.ListEntriesOfAddr(reservations, ip.Addr)[0], selected.Pools[0], reservations); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+// NamePoolsContaining names the pools that contain any of the addresses.
+func NamePoolsContaining(pools []pool.Pool, addrs []netip.Addr) []string {
+	var names []string
+	for _, p := range pools {
+		if slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// DescribeNaming returns the annotation in which r names its addresses.
+func DescribeNaming(r podrequest.Request) string {
+	for _, asked := range podrequest.ListAllStatic(r.Sent.Pod.Name, r.Meta) {
+		if r.IsFixed(asked.Addr) && strings.Contains(r.By, asked.By) {
+			return asked.By
+		}
+	}
+	return "the annotation for Multus"
+}
