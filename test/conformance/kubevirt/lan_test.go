@@ -188,6 +188,21 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 
 	It("reaches a pod on the same card", func(ctx SpecContext) { db.putPodBeside(ctx) })
 
+	It("waits with a migration until the other node has its bridge again", func(ctx SpecContext) {
+		expectOpen := openConnection(ctx, db.client, db.ip)
+		_, target := db.findNodes(ctx)
+		s.stopAlarms()
+		suite.Must(target.Run(ctx, "ip link delete br0"))
+		Eventually(ctx, s.listFindings).Should(ContainElement(HaveField("Code", "NodeLacksBridge")))
+		db.expectMigration(ctx, func() {
+			db.virtctl(ctx, "migrate")
+			s.await(ctx, "kubectl allod explain vm shop/db | tr -s ' \\n' ' '", ContainSubstring("br0 has no uplink"))
+			expectOpen()
+			suite.Must(target.Run(ctx, "ip link set eth1 master br0"))
+		})
+		expectOpen()
+	})
+
 	It("loses no packet in migrations that are cancelled", func(ctx SpecContext) { db.cancelMigrations(ctx) })
 
 	It("keeps its IP through a forced restart, a restart during a migration, and a start on the other node", func(ctx SpecContext) {
