@@ -3,10 +3,12 @@
 package ownerlookup
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -34,6 +36,11 @@ func serving(t *testing.T, objects map[string]any) (cfg *rest.Config, calls *ato
 			if strings.HasSuffix(r.URL.Path, suffix) || strings.HasSuffix(r.URL.RawQuery, suffix) {
 				if get, ok := o.(func() any); ok {
 					o = get()
+				}
+				if refusal, ok := o.(*apierrors.StatusError); ok {
+					w.WriteHeader(int(refusal.Status().Code))
+					_, _ = w.Write([]byte(status(t, refusal)))
+					return
 				}
 				_ = json.NewEncoder(w).Encode(o)
 				return
@@ -122,6 +129,48 @@ func TestReadFails(t *testing.T) {
 		if s, err := Read(t.Context(), cfg, []owner.Holder{holder(uidA)}); err == nil {
 			t.Errorf("%s: %+v", broken, s)
 		}
+	}
+}
+
+var forbidden = apierrors.NewForbidden(schema.GroupResource{}, "", nil)
+
+// A pod that exists is known without its node. No other pod counts as gone because of a refusal (INV-2).
+func TestReadPermitted(t *testing.T) {
+	cfg, _ := serving(t, map[string]any{podPath: typed(web(uidA)), "/namespaces/other/pods/web": forbidden, "/nodes/node-1": forbidden})
+	on := func(namespace, name, node string) owner.Holder {
+		return holder(uidA, func(h *owner.Holder) { h.Namespace, h.Pod, h.Node = namespace, name, node })
+	}
+	holders := []owner.Holder{on("shop", "web", "node-1"), on("shop", "gone", "node-1"), on("shop", "gone", "node-2"), on("other", "web", "node-2")}
+	s, err := ReadPermitted(t.Context(), cfg, holders)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := s.Owners(holders...), []owner.Presence{owner.Present, owner.Unknown, owner.Absent, owner.Unknown}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if !apierrors.IsForbidden(s.Refusal()) || s.Node("node-1") != owner.Unknown || s.HasRead("other", "web") {
+		t.Errorf("node-1 is %v, refusal: %v", s.Node("node-1"), s.Refusal())
+	}
+	if _, err := Read(t.Context(), cfg, holders); !apierrors.IsForbidden(err) {
+		t.Errorf("Read: %v", err)
+	}
+}
+
+func TestARefusedNamespaceIsNotAskedAgain(t *testing.T) {
+	var asked []string
+	read := skipRefusedNamespaces(func(_ context.Context, n podName) (bool, error) {
+		if asked = append(asked, n.name); n.namespace == "other" {
+			return false, forbidden
+		}
+		return true, nil
+	})
+	for _, n := range []podName{{"other", "a"}, {"shop", "b"}, {"other", "c"}, {"shop", "d"}} {
+		if _, err := read(t.Context(), n); (err == nil) != (n.namespace == "shop") {
+			t.Errorf("%v: %v", n, err)
+		}
+	}
+	if !slices.Equal(asked, []string{"a", "b", "d"}) {
+		t.Errorf("asked for %v", asked)
 	}
 }
 

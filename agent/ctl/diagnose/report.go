@@ -120,7 +120,6 @@ type Finding struct {
 	Pools     []string // all affected pools
 	Networks  []string // the affected secondary networks, by the names in their CNI configurations
 	Pods      []string // the running pods that it names, as NAMESPACE/NAME
-	Refused   string   // what the account may not read, if that is the cause
 
 	// effects says what the cause stops on its Nodes, and with NewPods also that its Pools serve no pod. A finding
 	// with the state OK is reported only if a pod waits because of it.

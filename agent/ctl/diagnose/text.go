@@ -70,7 +70,6 @@ func unreadFinding(what string, err error) Finding {
 		f.Command = problem.KubectlCommand("get pods -A -o wide -l " + ofAllod)
 	case apierrors.IsForbidden(err):
 		f.Code, f.Cause = "PermissionMissing", "This account has no permission to read "+what+"."
-		f.Refused = what
 	case apierrors.IsNotFound(err):
 		f.Code, f.Cause = "CRDMissing", "The cluster lacks a CRD for "+what+"."
 	default:

@@ -31,6 +31,7 @@ type NodeView struct {
 	// Report is that of the running agent. If it is nil, WhyNoReport says why.
 	Report      *v1alpha1.NodeReport
 	WhyNoReport string
+	IsOfTenant  bool // the account may not read the agents, so Report may be outdated
 	Tunnel      *tunnels.Row
 	HasNetwork  bool // the agents maintain tunnels and NAT
 	// Paths are the probes from the node, followed by those towards it.
@@ -41,6 +42,7 @@ type NodeView struct {
 func (f HealthFacts) OfNode(name string) NodeView {
 	n, exists := f.findNode(name)
 	v := NodeView{Name: name, State: "Ready", Labels: n.labels, Agent: f.agents.value[name], Report: f.currentReport(n), HasNetwork: f.hasNetwork, IsBeside: f.isBeside(name)}
+	v.IsOfTenant = f.onlyNamespace != ""
 	switch {
 	case f.nodes.err != nil:
 		v.State = "Unknown"

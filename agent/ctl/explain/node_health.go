@@ -4,7 +4,6 @@ package explain
 
 import (
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -55,23 +54,19 @@ func (h nodeHealth) list(matches func(diagnose.Finding) bool) []Finding {
 // unknowns returns a finding for each source that could not be read.
 func (h nodeHealth) unknowns() []Finding { return fromDiagnosis(h.unread, problem.Command{}, nil) }
 
-// summarizeUnknowns is like unknowns, but has one finding for all missing permissions. A tenant always lacks several.
+// summarizeUnknowns is like unknowns, but has one finding for the many permissions that a tenant lacks.
 func (h nodeHealth) summarizeUnknowns() []Finding {
-	all := fromDiagnosis(h.unread, problem.Command{}, func(f diagnose.Finding) bool { return f.Refused == "" })
-	var refused []string
-	for _, f := range h.unread {
-		if f.Refused != "" {
-			refused = append(refused, f.Refused)
-		}
+	if !h.IsOfTenant {
+		return h.unknowns()
 	}
-	if len(refused) == 0 {
-		return all
+	ofTenant := Finding{
+		What:   "faults outside the namespace are partly unknown, and the report of node " + h.Name + " may be outdated, because this account may not read all nodes and pods",
+		Action: adviseViewer, Code: "PermissionMissing", State: diagnose.Unknown,
 	}
-	return append(all, Finding{
-		What:   "other faults are unknown, and the node's report may be outdated, because this account may not read " + strings.Join(refused, ", or "),
-		Action: "An account with the ClusterRole allod-viewer sees more.", Code: "PermissionMissing", State: diagnose.Unknown,
-	})
+	return append(slices.DeleteFunc(h.unknowns(), func(f Finding) bool { return f.Code == ofTenant.Code }), ofTenant)
 }
+
+const adviseViewer = "An account with the ClusterRole allod-viewer sees more."
 
 // startObstacles returns the findings that keep new pods on the node from getting an IP, whatever the pools have.
 func (h nodeHealth) startObstacles() []Finding {

@@ -167,14 +167,20 @@ func readFaults(ctx context.Context, c *store.Cluster, part *store.Part, k podCa
 	faults := slices.DeleteFunc(audit.Owners(part.Snapshot(), k.lookup), func(f audit.Finding) bool {
 		return f.Code == audit.NodeMissing || f.Code == audit.RetainedAddresses
 	})
-	faults, err := owners.ConfirmFindings(ctx, c, part.Snapshot(), faults)
+	faults, err := confirmFaults(ctx, c, part.Snapshot(), faults)
 	if err != nil {
 		return nil, err
 	}
 	if slices.ContainsFunc(faults, owners.HasCode(audit.DeadOwner)) {
 		j.Collector = owners.ReadCollector(ctx, c)
 	}
-	return audit.WithCollector(faults, j.Collector.Presence, j.Policy.Grace), nil
+	return j.AdviseOn(faults), nil
+}
+
+// confirmFaults is owners.ConfirmFindings for the faults of a pod or a VM, to which unreadable Services make no difference.
+func confirmFaults(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, found []audit.Finding) ([]audit.Finding, error) {
+	confirmed, err := owners.ConfirmFindings(ctx, c, s, found)
+	return slices.DeleteFunc(confirmed, owners.HasCode(audit.UnknownServices)), err
 }
 
 // readRequest reads the pod's Events, node and annotations, and rehearses its ADD. A missing permission is no

@@ -229,13 +229,12 @@ func (v vmCase) buildExplanation() *VMExplanation {
 		v.explainSurvival(e, own)
 		v.explainMissingMACs(e, own)
 	}
-	e.Findings.addFaults(audit.WithCollector(v.faults, v.Collector.Presence, v.Policy.Grace), v.Program)
+	e.Findings.addFaults(v.AdviseOn(v.faults), v.Program)
 	if v.whyIncomplete != "" {
 		e.Findings.add("the state of some pods or IPAMClaims of the VM is unknown: "+v.whyIncomplete, "")
 	}
 	if v.refusal != nil {
-		e.Findings.add("faults of the VM's node, and other users of its IPs, are unknown, because this account may not read all nodes and pods",
-			"An account with the ClusterRole allod-viewer sees more.")
+		e.Findings.add("faults of the VM's node, and other users of its IPs, are unknown, because this account may not read all nodes and pods", adviseViewer)
 	}
 	if v.Collector.Note != "" {
 		e.Findings.add(v.Collector.Note, "")
@@ -299,13 +298,16 @@ func (e *VMExplanation) writeTo(p page) {
 		fmt.Fprintln(p.w)
 	}
 	for _, a := range e.Addresses {
-		other := a.AlternateOrZero()
+		other, trafficTarget := a.AlternateOrZero(), a.describeTrafficTarget()
+		if e.State == owners.VMUnknown { // The routes were not read.
+			trafficTarget = ""
+		}
 		p.writeField("Allocation",
 			fmt.Sprintf("%s from pool %s, interface %s on network %s", a.Address, a.Pool, cmp.Or(a.InterfaceName, a.IfName), a.Network),
 			a.SourceDetails, a.MACDetails, e.describeGateway(a),
 			output.Prefixed("active pod ", a.Pod+output.Prefixed(" on ", a.Node)),
 			output.Prefixed("alternate pod ", other.Pod+output.Prefixed(" on ", other.Node)),
-			output.Prefixed("traffic goes to ", a.describeTrafficTarget()), a.Why)
+			output.Prefixed("traffic goes to ", trafficTarget), a.Why)
 	}
 	p.writeField("DNS servers", e.describeDNS())
 	p.writeAllocations("Deleted VM", e.Earlier)
@@ -352,7 +354,7 @@ func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCa
 		return err
 	}
 	v.s = part.Snapshot()
-	v.faults, err = owners.ConfirmFindings(ctx, c, v.s, slices.DeleteFunc(audit.Owners(v.s, o), isOfOtherAddress))
+	v.faults, err = confirmFaults(ctx, c, v.s, slices.DeleteFunc(audit.Owners(v.s, o), isOfOtherAddress))
 	if err != nil {
 		return err
 	}

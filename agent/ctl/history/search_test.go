@@ -126,6 +126,7 @@ func TestSearch(t *testing.T) {
 			name: "narrowed", setUp: func(c *cluster) { c.live("web", "n0", 5, 10) }, at: minute(12), only: []string{"n0"},
 			result: Unknown, note: "2 of 3 nodes were not asked", mostAsked: 1,
 		},
+		{name: "the roles are named", setUp: func(c *cluster) { c.down["n0"] = forbidden }, at: minute(12), result: Unknown, note: "allod-troubleshooter", mostAsked: 1},
 		{name: "no permission", nodes: 500, setUp: func(c *cluster) { c.down["n0"] = forbidden }, at: minute(12), result: Unknown, note: "pods/exec", mostAsked: 1},
 		{
 			name: "released by the collector", setUp: func(c *cluster) { c.record("n0", journal.Allocated, slotOf("web", "n0", 5), 5) }, at: minute(12),

@@ -78,6 +78,9 @@ func (p Pod) CompareWithReservation(i Interface, at snapshot.Place) (c Compariso
 	}
 	switch verdict, obstacle := p.findRefusal(i, start); {
 	case i.WhyUnknown != "":
+		if why := permit.FindExclusion(space.Reservations, at.Addr, r.Namespace); why != "" { // This holds on every network.
+			lead = fmt.Sprintf("interface %s has %s, but %s, and ", p.NameInterface(r.Sent.IfName), at.Addr, why)
+		}
 		return c.conclude(Unknown, lead+"what interface "+p.NameInterface(r.Sent.IfName)+" gets at its next start is unknown, because "+i.WhyUnknown, "")
 	case obstacle != "":
 		return c.conclude(verdict, lead+"the next start will fail: "+obstacle, "Correct that before the pod or the VM restarts.")

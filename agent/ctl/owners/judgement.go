@@ -82,6 +82,20 @@ func (j Judgement) WithCollector(ctx context.Context, st store.Store, places []s
 	return j
 }
 
+// AdviseOn is audit.WithCollector. If the collector's Lease could not be read, the advice covers both cases.
+func (j Judgement) AdviseOn(found []audit.Finding) []audit.Finding {
+	found = audit.WithCollector(found, j.Collector.Presence, j.Policy.Grace)
+	if j.Collector.Err == nil {
+		return found
+	}
+	for i, f := range audit.WithCollector(slices.Clone(found), owner.Present, j.Policy.Grace) {
+		if f.Action.For(j.Program) != found[i].Action.For(j.Program) {
+			found[i].Action = problem.Textf("if a collector runs, which is unknown, %s. Otherwise %s", f.Action, found[i].Action)
+		}
+	}
+	return found
+}
+
 // DescribeReason says in words what the collector does with the address a, and why.
 func (j Judgement) DescribeReason(r owner.Reason, a netip.Addr, s block.Slot) string {
 	text := audit.Explain(r, a, s, output.Duration(j.Policy.GraceOf(s.Type)), j.Collector.Presence, j.Program)

@@ -292,7 +292,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 			users, err := ownerlookup.Users(ctx, c.Config, at.Addr)
 			switch {
 			case store.IsForbidden(err):
-				list.UsersUnknown = output.OneLine(err)
+				list.UsersUnknown = "this account lacks the permission to list the pods of all namespaces"
 			case err != nil:
 				return view.HolderList{}, c.Diagnose(err)
 			}

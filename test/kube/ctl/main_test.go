@@ -70,7 +70,8 @@ func prepare(ctx context.Context, s *apiserver.Server, dir string) error {
 	if raw, err = dynamic.NewForConfig(s.Config()); err != nil {
 		return err
 	}
-	return s.ApplyFile(ctx, filepath.Join(moduleRoot, "manifests", "crds"), filepath.Join(moduleRoot, "manifests", "rbac", "operator.yaml"))
+	roles := filepath.Join(moduleRoot, "manifests", "rbac")
+	return s.ApplyFile(ctx, filepath.Join(moduleRoot, "manifests", "crds"), filepath.Join(roles, "operator.yaml"), filepath.Join(roles, "tenant.yaml"))
 }
 
 // operator runs commands on the emptied API server.

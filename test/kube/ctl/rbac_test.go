@@ -154,7 +154,7 @@ func withCallsInSpaces(calls []string) []string {
 }
 
 // grantsOf returns each verb and resource of the rules, sorted, in the form of callOf.
-func grantsOf(t *testing.T, rules []rbacv1.PolicyRule) (grants []string) {
+func grantsOf(t testing.TB, rules []rbacv1.PolicyRule) (grants []string) {
 	t.Helper()
 	for _, r := range rules {
 		if len(r.APIGroups) != 1 || len(r.ResourceNames) > 1 || len(r.NonResourceURLs) > 0 {

@@ -45,6 +45,7 @@ type Server struct {
 	sent    map[string]int                         // objects, by resource
 	lists   map[string]int                         // first pages of lists that select no name, by resource
 	refused map[string]bool                        // by resource
+	tenant  string                                 // see LimitToTenant
 }
 
 // NewServer returns a server without objects, which ends with the test.
@@ -120,6 +121,13 @@ func (s *Server) Refuse(resource string) {
 	s.refused[resource] = true
 }
 
+// LimitToTenant makes the server refuse all but Allod's own objects and those in one namespace.
+func (s *Server) LimitToTenant(namespace string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tenant = namespace
+}
+
 var listKinds = map[string]string{"pods": "PodList", "nodes": "NodeList", "services": "ServiceList", "events": "EventList", "leases": "LeaseList", "networkpolicies": "NetworkPolicyList"}
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
@@ -134,6 +142,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	if version != "v1" { // it is a group
 		version, path = version+"/"+path[0], path[1:]
 	}
+	isInTenant := len(path) > 1 && path[0] == "namespaces" && path[1] == s.tenant
+	isPermitted := s.tenant == "" || version == v1alpha1.APIVersion || isInTenant
 	if len(path) > 2 { // Names are unique among all namespaces.
 		path = path[2:]
 	}
@@ -160,7 +170,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(int(status.Code))
 	}
 	switch {
-	case s.refused[resource]:
+	case s.refused[resource] || !isPermitted:
 		refuse(apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", errors.New("no permission")))
 	case len(path) == 1:
 		if _, isByName := byFields.RequiresExactMatch(metav1.ObjectNameField); !isByName && !query.Has("continue") {
