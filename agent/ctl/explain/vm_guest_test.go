@@ -39,6 +39,10 @@ func TestSettingsOfARunningGuest(t *testing.T) {
 			gotGateway("10.1.0.254")(s, p)
 			s.PutBridge("lan", `"ipam":{"type":"allod","ipv4Pools":["lan"],"routes":[{"dst":"0.0.0.0/0","gw":"10.1.0.254"}]}`)
 		}, []string{"gateway 10.1.0.254", "!" + restart}},
+		"the network may name the router": {func(s lanStage, p *corev1.Pod) {
+			gotGateway("10.1.0.254")(s, p)
+			s.Refuse(definitionsResource)
+		}, []string{"gateway 10.1.0.254", "!" + restart}},
 		"after a migration": {func(s lanStage, p *corev1.Pod) {
 			gotGateway("10.1.0.1")(s, p)
 			p.Labels["kubevirt.io/migrationJobUID"] = "m"

@@ -31,9 +31,9 @@ const (
 	secret = "s3cr3t" // is in its pods and VMs
 )
 
-// tenantRoles make the account the administrator of the namespace shop. No controller fills the role admin here, so
-// they bind its parts, and the part that KubeVirt adds.
-const tenantRoles = `
+// kubeVirtRole stands for the part that KubeVirt adds to the role admin. No controller fills that role here, so the spec
+// binds its parts.
+const kubeVirtRole = `
 {apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: kubevirt-admin},
   rules: [{apiGroups: [kubevirt.io], resources: [virtualmachines, virtualmachineinstances], verbs: ["*"]}]}`
 
@@ -41,6 +41,10 @@ const tenantBinding = `
 ---
 {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {namespace: shop, name: %[1]q},
   roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: %[1]q}, subjects: [{kind: ServiceAccount, namespace: default, name: tenant}]}`
+
+const networkRole = `
+{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: read-networks},
+  rules: [{apiGroups: [k8s.cni.cncf.io], resources: [network-attachment-definitions], verbs: [get]}]}`
 
 const definitionsCRD = "network-attachment-definitions.k8s.cni.cncf.io"
 
@@ -151,7 +155,7 @@ var _ = Describe("a tenant with allod-tenant and the role admin in its namespace
 			}
 		}
 
-		roles := tenantRoles
+		roles := kubeVirtRole
 		for _, role := range []string{"system:aggregate-to-view", "system:aggregate-to-edit", "system:aggregate-to-admin", "kubevirt-admin"} {
 			roles += fmt.Sprintf(tenantBinding, role)
 		}
@@ -222,6 +226,11 @@ var _ = Describe("a tenant with allod-tenant and the role admin in its namespace
 			}
 		}
 		run(tenant, "show addresses -A -o csv").ends(0, "running, pod virt-launcher-db-", "stopped")
+	})
+
+	It("gets a prediction for a VM on a LAN once it may read the network", func(ctx SpecContext) {
+		must(t, server.Apply(ctx, fmt.Appendf(nil, networkRole+tenantBinding, "read-networks")))
+		run(tenant, "explain vm shop/lan").ends(0, "restart: yes").lacks("NetworkAttachmentDefinition")
 	})
 
 	It("has used every permission of the role, and no other for Allod's records", func() {
