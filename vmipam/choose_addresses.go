@@ -243,7 +243,11 @@ func (a arrival) judge(s ipam.Located) permit.Verdict {
 	r := a.ToPermit(pool.FamilyOf(s.Addr))
 	r.Reservations, r.Pools = a.reservations, a.pools
 	r.HadRequested = hasMoved // a Manual pool serves only the networks that name it
-	return r.Judge(s.Pool, s.Addr, way)
+	verdict := r.Judge(s.Pool, s.Addr, way)
+	if verdict.Cause == permit.OfOtherNamespace && ownersOf(s.Slot).has(a.isSource) {
+		return permit.Verdict{} // The selector of a reservation is not about the network, so a move changes nothing.
+	}
+	return verdict
 }
 
 // findCandidates returns the interface's own addresses, the newest first, and the other ones that it may get.

@@ -232,6 +232,20 @@ func TestWhichRulesApplyToAKeptAddress(t *testing.T) {
 	}
 }
 
+func TestOnlyARunningGuestKeepsAnAddressThatExcludesItsNamespace(t *testing.T) {
+	for _, network := range []string{"pods", "renamed"} {
+		for migrationUID, want := range map[string]permit.Outcome{"m": permit.Granted, "": permit.Refused} {
+			a, s := arrivalOnNodeB(migrationUID), ipam.Located{Pool: pool.Pool{Name: "v4"}}
+			a.Owner.Network, s.Addr = network, netip.MustParseAddr("10.0.0.2")
+			a.reservations = []pool.Reservation{{NamespaceSelector: "team=other", Hosts: []pool.MACReservation{{Addrs: []netip.Addr{s.Addr}}}}}
+			s.Slot = block.Slot{State: block.Allocated, Type: block.VM, Active: launcherOn("node-a", "source", "vmi")}
+			if got := a.judge(s); got.Outcome != want {
+				t.Errorf("network %s, migration %q: got %+v", network, migrationUID, got)
+			}
+		}
+	}
+}
+
 func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
 	const mac = "02:00:00:00:00:01"
 	addr := netip.MustParseAddr("10.0.0.1")

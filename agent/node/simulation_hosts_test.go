@@ -72,10 +72,10 @@ func (w *world) openHosts() {
 	}
 }
 
-// isExcluded reports whether the host of an interface keeps it from starting. It does not stop a guest that has its address.
+// isExcluded reports whether the host of an interface keeps it from starting. It does not stop a guest that has an address of the LAN.
 func (w *world) isExcluded(p pod, i *iface) bool {
 	source := w.findInterfaceOfGuest(p, i.name)
-	return w.findHost(p, i).isClosed && (source == nil || source.isForeign)
+	return w.findHost(p, i).isClosed && (source == nil || source.isForeign || !slices.Equal(source.network.pools, i.network.pools))
 }
 
 // findHost returns the host of an interface, or the zero value.
