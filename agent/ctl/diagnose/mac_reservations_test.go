@@ -66,6 +66,9 @@ func TestIPThatDiffersFromItsReservation(t *testing.T) {
 	const db = "[shop/virt-launcher-db-a]"
 	const restart, blocked, outside = "warning ReservationNotApplied", "warning ReservationBlocked", "warning ReservationOutsideNetwork"
 	toOtherPool := func(s lanSite) { s.PutBridge("lan", `"ipam":{"type":"allod","ipv4Pools":["tiny"]}`) }
+	keptForTwin := func(s lanSite) {
+		s.PutOnLAN("vlan.shop-twin", "type=vm vm=twin vmuid=twin pod=shop/ net=vlan if=net1", "10.1.0.31")
+	}
 	instanceIs := func(status string) func(lanSite) {
 		return func(s lanSite) {
 			s.PutYAML(`apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: {namespace: shop, name: db, uid: vmi-db}, status: {` + status + `},
@@ -103,8 +106,13 @@ func TestIPThatDiffersFromItsReservation(t *testing.T) {
 		"ipAddrs overrides it": {reserved: "10.1.0.31", change: func(s lanSite) {
 			s.changeLauncher(func(p *corev1.Pod) { p.Annotations[annotation.AddrsKey] = "10.1.0.100, fd00:1::64" })
 		}},
-		"another pod has the IP": {reserved: "10.1.0.31", change: func(s lanSite) { s.putPod("pods", "", "10.1.0.31") }, want: blocked + db},
-		"a copy has the IP":      {reserved: "10.1.0.31", change: func(s lanSite) { s.putPod("lan", guestMAC, "10.1.0.31") }, want: blocked + db},
+		"another pod has the IP":  {reserved: "10.1.0.31", change: func(s lanSite) { s.putPod("pods", "", "10.1.0.31") }, want: blocked + db},
+		"a copy has the IP":       {reserved: "10.1.0.31", change: func(s lanSite) { s.putPod("lan", guestMAC, "10.1.0.31") }, want: blocked + db},
+		"a deleted VM has the IP": {reserved: "10.1.0.31", change: keptForTwin, want: restart + db},
+		"a stopped VM has the IP": {reserved: "10.1.0.31", want: blocked + db, change: func(s lanSite) {
+			keptForTwin(s)
+			s.PutYAML("apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: shop, name: twin, uid: twin}")
+		}},
 		"a pod differs too": {
 			reserved: "10.1.0.31", change: func(s lanSite) { s.putPod("lan", "02-00-00-00-00-0A", "10.1.0.40") }, want: restart + "[shop/app], " + restart + db,
 		},
@@ -114,7 +122,7 @@ func TestIPThatDiffersFromItsReservation(t *testing.T) {
 		},
 		"a stopped VM has the IP on another network": {reserved: "10.1.0.31", change: func(s lanSite) {
 			toOtherPool(s)
-			s.PutOnLAN("vlan.shop-twin", "type=vm vm=twin vmuid=twin pod=shop/ net=vlan if=net1", "10.1.0.31")
+			keptForTwin(s)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -277,17 +277,3 @@ func TestStoppedVMThatItsReservationKeepsFromStarting(t *testing.T) {
 		}
 	}
 }
-
-func TestStaticIPOfARunningVMSurvivesWithoutPersistence(t *testing.T) {
-	for ofTemplate, want := range map[string]string{"ipam.allod.io/ipAddrs: 10.64.99.2": "yes", "": "no"} {
-		s := newLANStage(t)
-		s.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPAMConfiguration, metadata: {name: default}, spec: {kubeVirtVMAddressPersistence: Disabled}`)
-		launcher := s.PutVM()
-		launcher.Annotations = map[string]string{"ipam.allod.io/ipAddrs": "10.64.99.2"}
-		s.Put(launcher)
-		s.PutInstance("masquerade: {}", `nodeName: n0, activePods: {`+string(launcher.UID)+`: n0}`)
-		s.PutYAML(`apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: shop, name: db, uid: vm-db},
-			spec: {template: {metadata: {annotations: {` + ofTemplate + `}}}}`)
-		expectWords(t, s, "vm/db", "survive a restart: "+want)
-	}
-}

@@ -90,7 +90,9 @@ type vmCase struct {
 	nodes           []pool.Node     // only otherNode if areNodesRefused
 	areNodesRefused bool
 	network         tunnels.TunnelFacts
-	eth0            podNetwork // of the launcher's node, or of any node; read only if the VM has an IP on eth0
+	eth0            podNetwork // of the launcher's node, or of any node; see readPodNetwork
+
+	ofRestart, ofMigration continuity
 
 	ofLauncher Finding   // the result of "explain pod" for a launcher without addresses, or zero
 	ofTargets  []Finding // why the targets of migrations do not start
@@ -120,6 +122,7 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 		}
 	}
 	v.spec = readVMSpec(ctx, c, v)
+	v.ofRestart, v.ofMigration = readContinuity(ctx, c, v)
 	e := v.buildExplanation()
 	e.Findings.addAll(explainVMNetworks(ctx, c, v)...)
 	if v.launcher != nil {
@@ -194,6 +197,13 @@ func (v vmCase) findAddresses() []snapshot.Place {
 		return cmp.Or(cmp.Compare(x.Slot.Active.Network, y.Slot.Active.Network), cmp.Compare(x.Slot.Active.IfName, y.Slot.Active.IfName))
 	})
 	return places
+}
+
+// findOwnAddresses leaves out the addresses of deleted VMs of the same name.
+func (v vmCase) findOwnAddresses() []snapshot.Place {
+	return slices.DeleteFunc(v.findAddresses(), func(at snapshot.Place) bool {
+		return view.NewHolderRow(v.s, at, v.Judgement).VMState == owners.VMDeleted
+	})
 }
 
 // buildExplanation lists the VM's addresses apart from those of deleted VMs of the same name, derives the VM's
@@ -372,9 +382,10 @@ func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCa
 	return err
 }
 
-// readPodNetwork sets v.eth0, if the VM has an IP on eth0.
+// readPodNetwork sets v.eth0, if the VM has an IP on eth0, or if a launcher may get one that is not recorded for the VM.
 func readPodNetwork(ctx context.Context, c *store.Cluster, v *vmCase, places []snapshot.Place) {
-	if !slices.ContainsFunc(places, isOfEth0) || len(v.nodes) == 0 {
+	isNeeded := slices.ContainsFunc(places, isOfEth0) || !v.s.Settings().KubeVirtVMAddressPersistence
+	if !isNeeded || len(v.nodes) == 0 {
 		return
 	}
 	node := v.nodes[0].Name // A stopped VM may start anywhere.

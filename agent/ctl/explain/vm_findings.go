@@ -54,7 +54,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 			if o.VMIUID == "" || o.VMIUID == v.vmi.UID {
 				hasLauncher = true
 			}
-			if at.Slot.OfVM() && v.isPersistent(at) {
+			if at.Slot.OfVM() && !slices.Contains(v.ofRestart.lost, at.Addr) {
 				v.explainBlockingPod(e, o)
 			}
 		}
@@ -81,11 +81,6 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 	}
 }
 
-// isPersistent reports whether the VM's next launcher gets this address again.
-func (v vmCase) isPersistent(at snapshot.Place) bool {
-	return vmipam.IsPersistent(at.Addr, at.Slot.Active, v.listStaticIPs(), v.s.Settings(), v.s.In(at.AddressSpace).Reservations)
-}
-
 // explainBlockingPod adds a finding if the next launcher of the VM has to wait for the pod o (INV-1).
 func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 	switch {
@@ -109,20 +104,26 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	config := v.s.Settings()
 	// An IPAMClaim keeps an address also without a VirtualMachine.
 	byClaims := v.explainIPAMClaims(e, own)
-	isLost := func(at snapshot.Place) bool { return !v.isPersistent(at) }
-	if slices.ContainsFunc(own, isLost) || (len(own) == 0 && !config.KubeVirtVMAddressPersistence) {
-		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
-		e.Findings.addAll(Finding{
-			What:    "the setting kubeVirtVMAddressPersistence is Disabled, so each new launcher pod gets new IPs, unless it asks for static ones",
-			Command: problem.OwnCommand("configure --kubevirt-vm-address-persistence Enabled"),
-		})
+	e.SurvivesRestart, e.SurvivesMigration = v.ofRestart.survival(), v.ofMigration.survival()
+	const disabled = "the setting kubeVirtVMAddressPersistence is Disabled, "
+	for _, k := range []continuity{v.ofRestart, v.ofMigration} {
+		switch k.limit {
+		case survivesNot:
+			e.Findings.addAll(Finding{
+				What:    disabled + "so each new launcher pod gets new IPs, unless it asks for static ones",
+				Command: problem.OwnCommand("configure --kubevirt-vm-address-persistence Enabled"),
+			})
+		case survivalUnknown:
+			e.Findings.add(disabled+"and whether the VM asks for static IPs on all its networks is unknown: "+k.whyUnknown, "")
+		}
+	}
+	if e.SurvivesRestart == survivesNot && e.SurvivesMigration == survivesNot {
 		return
 	}
-	e.SurvivesRestart, e.SurvivesMigration = survives, survives
 	if v.vmUID == "" {
-		e.SurvivesRestart = byClaims
+		e.SurvivesRestart.lowerTo(byClaims)
 	}
-	if e.SurvivesRestart == survivesNot {
+	if v.vmUID == "" && byClaims == survivesNot {
 		e.Findings.add("the instance has no VirtualMachine, so its IPs are released when it stops", "Create a VirtualMachine with the same name.")
 	}
 	if v.vmi.Decentralized {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,7 +17,6 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/ownerlookup"
@@ -34,8 +32,7 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 	if v.spec.err != nil {
 		all.add("the annotations of the VM were not checked: "+output.OneLine(v.spec.err), "")
 	}
-	next := template.predictInstance(v.vmUID)
-	reserved := listAddrsOfMACs(v.s, next.MACs)
+	reserved := listAddrsOfMACs(v.s, template.spec.MapMACs())
 	if err := part.AddAddresses(ctx, reserved...); err != nil { // other owners may have them
 		return err
 	}
@@ -46,21 +43,12 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 	a := author{name: "the VM", isVM: true, annotations: map[string]string{}}
 	maps.Copy(a.annotations, own)
 	maps.DeleteFunc(a.annotations, func(key, _ string) bool { return annotation.Ours(key) })
-	requests := requestCase{Pod: nextstart.Pod{
-		Records: v.s, Namespace: v.Namespace, Name: v.Name, Meta: template.predictLauncher(v.VMName, places), PodNetwork: v.eth0.findKnownRequest(),
-		VMI: next,
-	}}
+	requests := requestCase{Pod: v.describeNextLauncher()}
 	if v.launcher != nil {
-		launcher := kube.PodStateOf(v.launcher)
-		requests.Name, requests.Meta, requests.VMI = launcher.Name, launcher.Meta, v.vmi
-		if i := slices.IndexFunc(v.nodes, func(n pool.Node) bool { return n.Name == launcher.Node }); i >= 0 {
-			requests.Node = v.nodes[i]
-		} else if v.areNodesRefused {
-			requests.Node.Name = launcher.Node
-		}
+		requests.Pod = v.describeLauncher()
 		all.addAll(requests.explainIneffective(ctx, c.Reader)...)
 		maps.Copy(a.annotations, v.launcher.Annotations)
-		a.settled = launcher.ListReported()
+		a.settled = kube.PodStateOf(v.launcher).ListReported()
 	}
 	if v.launcher != nil || (v.vmUID != "" && v.spec.err == nil) {
 		explainVMInterfaces(ctx, c, v, requests, e)
@@ -77,9 +65,7 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 
 // explainVMInterfaces adds why the VM has each IP, and what its next start will change.
 func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requestCase, e *VMExplanation) {
-	places := slices.DeleteFunc(v.findAddresses(), func(at snapshot.Place) bool {
-		return !slices.ContainsFunc(e.Addresses, func(a VMAddressRow) bool { return isRowOf(a.HolderRow, at) }) // it is of a deleted VM
-	})
+	places := v.findOwnAddresses()
 	if len(places) == 0 {
 		return
 	}
@@ -99,19 +85,25 @@ func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requ
 	e.SurvivesRestart.lowerTo(afterRestart)
 }
 
-// listStaticIPs returns the IPs that a migration and a restart both ask for: the running launcher names them, and so does the
-// template. Without that launcher it returns none, because the records may then lack the VM's other interfaces.
-func (v vmCase) listStaticIPs() (addrs []netip.Addr) {
-	if v.launcher == nil || !slices.Contains(v.vmi.Pods, string(v.launcher.UID)) {
-		return nil
+// describeNextLauncher returns the launcher that the template would give the VM.
+func (v vmCase) describeNextLauncher() nextstart.Pod {
+	t := v.spec.template
+	return nextstart.Pod{
+		Records: v.s, Namespace: v.Namespace, Name: v.Name, Meta: t.predictLauncher(v.VMName, v.findAddresses()),
+		VMI: t.predictInstance(v.vmUID), PodNetwork: v.eth0.findKnownRequest(),
 	}
-	ofTemplate := podrequest.ListAllStatic(v.Name, v.spec.template.predictLauncher(v.VMName, nil))
-	for _, asked := range podrequest.ListAllStatic(v.Name, kube.PodStateOf(v.launcher).Meta) {
-		if v.vmUID == "" || slices.ContainsFunc(ofTemplate, func(again podrequest.StaticRequest) bool { return again.Addr == asked.Addr }) {
-			addrs = append(addrs, asked.Addr)
-		}
+}
+
+// describeLauncher returns v.launcher, which must exist.
+func (v vmCase) describeLauncher() nextstart.Pod {
+	launcher := kube.PodStateOf(v.launcher)
+	p := nextstart.Pod{Records: v.s, Namespace: v.Namespace, Name: launcher.Name, Meta: launcher.Meta, VMI: v.vmi, PodNetwork: v.eth0.findKnownRequest()}
+	if i := slices.IndexFunc(v.nodes, func(n pool.Node) bool { return n.Name == launcher.Node }); i >= 0 {
+		p.Node = v.nodes[i]
+	} else if v.areNodesRefused {
+		p.Node.Name = launcher.Node
 	}
-	return addrs
+	return p
 }
 
 // vmSpec is what a VirtualMachine asks for. It is zero for an instance alone.

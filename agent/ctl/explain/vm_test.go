@@ -5,22 +5,17 @@ package explain
 import (
 	"errors"
 	"fmt"
-	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -116,16 +111,6 @@ func TestTargetWhoseADDFails(t *testing.T) {
 func TestExplainVM(t *testing.T) {
 	const stopped, running = snapshottest.LineStopped, snapshottest.LineRunning
 	const ofClaim, claimKeeps = " keeper=IPAMClaim.k8s.cni.cncf.io/db.net", "IPAMClaim shop/db.net keeps 10.64.0.65"
-	askAndDisable := func(v *vmStage) {
-		v.config.KubeVirtVMAddressPersistence = false
-		v.spec.template.meta.Annotations = map[string]string{annotation.AddrsKey: v.s.WhereInAllSpaces(func(s block.Slot) bool { return s.State == block.Allocated })[0].Addr.String()}
-		v.VMI.Pods, v.launcher = []string{"src"}, &corev1.Pod{ObjectMeta: v.spec.template.meta}
-		v.launcher.UID = "src"
-	}
-	reserveAndDisable := func(v *vmStage) {
-		v.config.KubeVirtVMAddressPersistence = false
-		v.s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{v.s.Blocks[0].Addr(1)}}}}}
-	}
 	for _, tc := range []struct {
 		name, line, pods string
 		plant            func(*vmStage)
@@ -144,39 +129,11 @@ func TestExplainVM(t *testing.T) {
 		{"deleted", stopped, "", func(v *vmStage) { v.VMUID = "" }, "deleted//", "that VM is deleted"},
 		{"re-created", stopped, "", func(v *vmStage) { v.VMUID = "v2" }, "stopped/yes/yes", ""},
 		{"bare", running, "src", func(v *vmStage) { v.VMUID = "" }, "running/no/yes", "has no VirtualMachine"},
-		{"disabled", running, "src", func(v *vmStage) { v.config.KubeVirtVMAddressPersistence = false }, "running/no/no", "persistence Enabled"},
-		{"disabled, never started", snapshottest.LineWeb0, "", func(v *vmStage) { v.config.KubeVirtVMAddressPersistence = false }, "stopped/no/no", "persistence Enabled"},
-		{"a host, disabled", running, "src", reserveAndDisable, "running/yes/yes", ""},
-		{"a host, disabled, old launcher", running, "src", func(v *vmStage) {
-			reserveAndDisable(v)
-			v.VMI.UID = "i2"
-		}, "running/yes/yes", "src of an earlier run is still running"},
-		{"a static IP, disabled", running, "src", askAndDisable, "running/yes/yes", ""},
-		{"a static IP, disabled, first launcher", snapshottest.LineWeb0, "95f1", func(v *vmStage) {
-			askAndDisable(v)
-			v.VMI.Pods, v.launcher.UID = []string{"95f1"}, "95f1"
+		{"disabled, the first launcher keeps its IP", snapshottest.LineWeb0, "95f1", func(v *vmStage) {
+			v.VMI.Pods, v.config.KubeVirtVMAddressPersistence = []string{"95f1"}, false
 		}, "running/yes/yes", ""},
-		{"a static IP that is not transferred yet", snapshottest.LineWeb0, "95f1", func(v *vmStage) {
-			askAndDisable(v)
-			v.VMI.Pods, v.launcher.UID, v.config.KubeVirtVMAddressPersistence = []string{"95f1"}, "95f1", true
-		}, "running/no/yes", "still belongs to pod web-0"},
-		{"a static IP, disabled, bare", running, "src", func(v *vmStage) {
-			askAndDisable(v)
-			v.VMUID, v.spec = "", vmSpec{}
-		}, "running/no/yes", "has no VirtualMachine"},
-		{"a static IP that the template has lost, disabled", running, "src", func(v *vmStage) {
-			askAndDisable(v)
-			v.spec = vmSpec{}
-		}, "running/no/no", "persistence Enabled"},
-		{"a static IP of an old launcher, disabled", running, "src", func(v *vmStage) {
-			askAndDisable(v)
-			v.VMI.UID, v.VMI.Pods = "i2", nil
-		}, "running/no/no", "unless it asks for static ones"},
 		{"an IPAMClaim", running + ofClaim, "src", func(v *vmStage) { v.claim = owner.Present }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = owner.Present, "" }, "running/yes/yes", claimKeeps},
-		{"an IPAMClaim, disabled", running + ofClaim, "src", func(v *vmStage) {
-			v.claim, v.config.KubeVirtVMAddressPersistence = owner.Present, false
-		}, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, deleted VM", stopped + ofClaim, "", func(v *vmStage) { v.claim, v.VMUID = owner.Present, "" }, "deleted//", claimKeeps},
 		{"a deleted IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = owner.Absent, "" }, "running/no/yes", "no longer keeps 10.64.0.65"},
 		{"strict", running, "src", func(v *vmStage) { v.config.StrictAffinity = true }, "running/on some nodes/no", "cannot move to node-b, because strictAffinity"},

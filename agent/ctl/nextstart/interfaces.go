@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -18,7 +19,9 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -50,7 +53,7 @@ func (p Pod) OwnerAt(at snapshot.Place) block.Owner {
 // NameInterface returns the name by which the author of the pod or the VM knows a link.
 func (p Pod) NameInterface(link string) string { return cmp.Or(p.VMI.InterfaceNames[link], link) }
 
-// Interface is an interface that has addresses.
+// Interface is an interface that Allod serves.
 type Interface struct {
 	Places    []snapshot.Place
 	IsAssumed bool // the configuration of its network is unknown
@@ -58,17 +61,36 @@ type Interface struct {
 	WhyUnknown string
 	Request    podrequest.Request
 	Refusal    string // why its ADD would fail; Request then has only what the plugin sends
+
+	inherited []netip.Addr // its reserved IPs that a deleted VM has, and that its ADD takes over
 }
 
 // ReadInterfaces returns the interfaces that have the places, in order.
-func (p Pod) ReadInterfaces(ctx context.Context, live podrequest.LiveReader, networks Networks, places []snapshot.Place) (all []Interface) {
+func (p Pod) ReadInterfaces(ctx context.Context, live podrequest.LiveReader, networks Networks, places []snapshot.Place) []Interface {
+	return p.readRequests(ctx, live, p.listInterfaces(networks, places))
+}
+
+// ReadAllInterfaces is like [Pod.ReadInterfaces], and adds the interfaces that have no address yet.
+func (p Pod) ReadAllInterfaces(ctx context.Context, live podrequest.LiveReader, networks Networks, places []snapshot.Place) []Interface {
+	all := p.listInterfaces(networks, places)
+	for _, sent := range networks.Known {
+		if !slices.ContainsFunc(all, func(i Interface) bool { return i.Request.Sent.Attachment == sent.Attachment }) {
+			var i Interface
+			i.Request.Sent = sent
+			all = append(all, i)
+		}
+	}
+	return p.readRequests(ctx, live, all)
+}
+
+// listInterfaces returns the interfaces that have the places. Their requests have only what the plugin sends.
+func (p Pod) listInterfaces(networks Networks, places []snapshot.Place) (all []Interface) {
 	byName := map[agentapi.Attachment][]snapshot.Place{}
 	for _, at := range places {
 		o := p.OwnerAt(at)
 		a := agentapi.Attachment{Network: o.Network, IfName: cmp.Or(o.IfName, vmipam.FirstInterface)}
 		byName[a] = append(byName[a], at)
 	}
-	known := knownFacts{LiveReader: live, pod: p}
 	for a, places := range byName {
 		i := Interface{Places: places}
 		i.Request.Sent, i.IsAssumed = p.findConfiguration(networks.Known, a, places)
@@ -78,14 +100,21 @@ func (p Pod) ReadInterfaces(ctx context.Context, live podrequest.LiveReader, net
 		if i.IsAssumed && store.IsForbidden(networks.Err) {
 			i.WhyUnknown = "this account may not read the NetworkAttachmentDefinitions of its networks"
 		}
-		known.servesFirst = known.servesFirst || a.IfName == vmipam.FirstInterface
 		all = append(all, i)
 	}
+	return all
+}
+
+// readRequests completes the requests, and sorts the interfaces.
+func (p Pod) readRequests(ctx context.Context, live podrequest.LiveReader, all []Interface) []Interface {
+	known := knownFacts{LiveReader: live, pod: p}
+	known.servesFirst = slices.ContainsFunc(all, func(i Interface) bool { return i.Request.Sent.IfName == vmipam.FirstInterface })
 	slices.SortFunc(all, func(x, y Interface) int {
 		return cmp.Or(cmp.Compare(x.Request.Sent.IfName, y.Request.Sent.IfName), cmp.Compare(x.Request.Sent.Network, y.Request.Sent.Network))
 	})
 	for n := range all {
 		all[n].readRequest(ctx, known)
+		all[n].inherited = p.readInherited(ctx, live, all[n])
 	}
 	return all
 }
@@ -109,6 +138,23 @@ func (i *Interface) readRequest(ctx context.Context, known knownFacts) {
 	if p.lacksLabelsFor(*i) {
 		i.WhyUnknown = "this account may not read the labels of node " + p.Node.Name + ", by which a pool selects"
 	}
+}
+
+// readInherited returns the reserved IPs of an interface that are recorded for a deleted VM, and for no sandbox.
+func (p Pod) readInherited(ctx context.Context, live podrequest.LiveReader, i Interface) (addrs []netip.Addr) {
+	for _, ip := range i.Request.Fixed {
+		if ip.Source != choice.Reserved || slices.ContainsFunc(i.Places, func(at snapshot.Place) bool { return at.Addr == ip.Addr }) {
+			continue
+		}
+		holder := p.Records.In(i.Request.AddressSpace).Find(ip.Addr)[0].Slot
+		if holder.State != block.Allocated || !holder.OfVM() || len(holder.Sandboxes()) > 0 {
+			continue
+		}
+		if vm, err := live.ReadVMOf(ctx, ip.Addr, holder); err == nil && vm == owner.Absent {
+			addrs = append(addrs, ip.Addr)
+		}
+	}
+	return addrs
 }
 
 // lacksLabelsFor reports whether the next start of an interface depends on labels of its node that could not be read.

@@ -52,6 +52,12 @@ func (p Pod) Predict(i Interface) (start Prediction) {
 	return start
 }
 
+// IsPersistent reports whether each new launcher gets the same IPs on the interface as the one before it.
+func (p Pod) IsPersistent(i Interface) bool {
+	isUnnamed := func(at snapshot.Place) bool { return !i.Request.IsFixed(at.Addr) }
+	return !p.Predict(i).facts.LacksPersistence() || (i.Request.Has(choice.Named) && !slices.ContainsFunc(i.Places, isUnnamed))
+}
+
 // Replaces reports whether the interface gets another IP in place of addr, because of a MAC reservation, or although addr is kept.
 func (s Prediction) Replaces(addr netip.Addr) bool {
 	next := s.findIP(addr)

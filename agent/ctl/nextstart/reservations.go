@@ -97,9 +97,9 @@ func (p Pod) CompareWithReservation(i Interface, at snapshot.Place) (c Compariso
 	holder := space.Find(next.Addr)[0].Slot
 	isOfSameVM := holder.Active.VMUID != "" && holder.Active.VMUID == at.Slot.Active.VMUID // it may change its interface
 	switch {
-	case holder.State == block.Allocated && !holder.IsForeign() && !isOfSameVM:
+	case holder.State == block.Allocated && !holder.IsForeign() && !isOfSameVM && !slices.Contains(i.inherited, next.Addr):
 		return c.conclude(StartWaits, has+", but "+holder.Owner().String()+" has that IP",
-			"Give that owner or the MAC reservation another IP. While that owner exists and has the IP, a start has to wait (docs/static-ips.md).")
+			"Give that owner or the MAC reservation another IP. Until then, a start has to wait, unless that owner is a deleted VM (docs/static-ips.md).")
 	case own >= 0:
 		return c.conclude(AwaitsStart, has+". The next start gets that IP, because it is the first that is reserved in this network",
 			fmt.Sprintf("To keep %s, list it first.", at.Addr))
