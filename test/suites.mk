@@ -295,7 +295,7 @@ bed-packages:
 .PHONY: test-kubevirt
 test-kubevirt: root bed-packages $(BED_TOOLS) kubevirt released-chart ## a whole KubeVirt without KVM, and recorded timelines of VMs
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash dnsmasq,dnsmasq-base)
-	@$(call suite,kubevirt)
+	@$(call suite,kubevirt,-timeout 90m)
 
 .PHONY: test-upgrade
 test-upgrade: root $(KUBE_TOOLS) released released-chart release-native helm ## from the released version to this one and back, under load
