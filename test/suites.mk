@@ -209,6 +209,7 @@ test-netns: root build cni-plugins ## the built plugin under the reference plugi
 .PHONY: test-kube
 test-kube: root $(KUBE_TOOLS) kube-proxy ## CRDs, store, agents, collector, commands and the pod network on a real API server (root)
 	$(need-net)
+	$(need-dnsmasq)
 	@$(call suite,kube)
 
 .PHONY: test-chart
@@ -294,7 +295,7 @@ bed-packages:
 
 .PHONY: test-kubevirt
 test-kubevirt: root bed-packages $(BED_TOOLS) kubevirt released-chart ## a whole KubeVirt without KVM, and recorded timelines of VMs
-	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash dnsmasq,dnsmasq-base)
+	$(need-dnsmasq)
 	@$(call suite,kubevirt,-timeout 90m)
 
 .PHONY: test-upgrade

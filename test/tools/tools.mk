@@ -164,6 +164,7 @@ need-debootstrap = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash debootstrap,debo
 need-mkdocs = $(call need,test -d /usr/share/mkdocs/themes/material,mkdocs mkdocs-material)
 # Tests build networks with these programs. Allod itself needs none of them.
 need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool conntrack ping,iproute2 nftables iptables ethtool conntrack iputils-ping)
+need-dnsmasq = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash dnsmasq jq,dnsmasq-base jq)
 
 # $(call need-daemon,command that proves it is there,Debian packages,units to disable): like need, for daemons that the
 # tests start themselves. The package must not.
