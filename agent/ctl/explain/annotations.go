@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/ipam/pool"
@@ -50,7 +51,7 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part,
 	if p.Launcher != nil { // Without the instance, the MAC addresses that KubeVirt has copied to the launcher count.
 		requests.VMI, _ = c.Reader.Instance(ctx, e.Pod.Namespace, p.Launcher.VMI)
 	} else {
-		requests.reportedMACs = readReportedMACs(k.pod.Annotations)
+		requests.reportedMACs = kube.ReadReportedMACs(k.pod.Annotations)
 	}
 	interfaces, skipped := requests.readInterfaces(ctx, live, requests.listPlaces())
 	isStarting := k.pod.Status.Phase == corev1.PodPending && len(e.Reports) == 0 && !kubeobjects.HasSandbox(k.pod)

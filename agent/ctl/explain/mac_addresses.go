@@ -3,7 +3,6 @@
 package explain
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -15,17 +14,6 @@ import (
 )
 
 // This file shows the MAC address of an interface, and compares it with the MAC reservations.
-
-// readReportedMACs returns the MAC addresses that Multus reports for a pod's interfaces.
-func readReportedMACs(annotations map[string]string) map[string]string {
-	var networks []struct{ Interface, MAC string }
-	_ = json.Unmarshal([]byte(annotations[multus.StatusKey]), &networks) // without them, only the fixed ones are shown
-	macs := map[string]string{}
-	for _, n := range networks {
-		macs[n.Interface], _ = pool.ParseMAC(n.MAC)
-	}
-	return macs
-}
 
 // findMAC returns the MAC address of an interface, or "". Only a fixed one finds its reservation.
 func (k requestCase) findMAC(ifName string) (mac string, isFixed bool) {

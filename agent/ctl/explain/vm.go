@@ -66,8 +66,6 @@ type VMAddressRow struct {
 	view.HolderRow `json:",inline"`
 	// RoutedTo is the node to which the other nodes send the packets; "" if Allod does not route the pool.
 	RoutedTo string `json:"routedTo,omitempty"`
-	// InterfaceName is the name of the interface in the VM's spec.
-	InterfaceName string `json:"interfaceName,omitempty"`
 	// Gateway is the one that the launcher got at its start, if Multus reports that. PoolGateway is the pool's present one.
 	Gateway     netip.Addr `json:"gateway,omitzero"`
 	PoolGateway netip.Addr `json:"poolGateway,omitzero"`

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/agent/ctl/output"
@@ -18,7 +19,6 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/internal/guest"
-	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
@@ -129,28 +129,8 @@ func (t vmTemplate) predictInstance(vmUID string) vmipam.Instance {
 	}
 }
 
-// predictLauncher returns the pod that KubeVirt would create for a stopped VM, which has these addresses.
 func (t vmTemplate) predictLauncher(vm owners.VMName, places []snapshot.Place) kube.Meta {
-	pod := kube.Meta{Annotations: t.meta.Annotations, Labels: map[string]string{"kubevirt.io": "virt-launcher"}, Launcher: &vmipam.Launcher{VMI: vm.Name}}
-	maps.Copy(pod.Labels, t.meta.Labels)
-	for _, n := range t.spec.Networks {
-		links := t.spec.ListLinks(func(i guest.Interface) bool { return i.Name == n.Name && i.State != "absent" })
-		if n.Multus == nil || len(links) == 0 {
-			continue
-		}
-		for _, selected := range multus.ParseNetworks(n.Multus.NetworkName, vm.Namespace) {
-			selected.Interface = links[0]
-			if i := slices.IndexFunc(places, func(at snapshot.Place) bool { return slices.Contains(links, at.Slot.Active.IfName) }); i >= 0 {
-				selected.Interface = places[i].Slot.Active.IfName
-			}
-			if n.Multus.Default {
-				pod.FirstNetwork = append(pod.FirstNetwork, selected)
-			} else {
-				pod.Networks = append(pod.Networks, selected)
-			}
-		}
-	}
-	return pod
+	return nextstart.PredictLauncher(types.NamespacedName(vm), t.meta, t.spec, places)
 }
 
 func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) vmSpec {

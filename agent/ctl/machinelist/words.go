@@ -23,14 +23,19 @@ func splitWords(text string) []string {
 // singleDigit matches a byte of a MAC address without its leading zero, as macOS writes it.
 var singleDigit = regexp.MustCompile(`\b[[:xdigit:]]\b`)
 
+// ParseMAC is [pool.ParseMAC] for every spelling that a list may have.
+func ParseMAC(word string) (string, error) {
+	const colonsInMAC = 5
+	if strings.Count(word, ":") == colonsInMAC {
+		word = singleDigit.ReplaceAllString(word, "0$0")
+	}
+	return pool.ParseMAC(word)
+}
+
 // findMACs returns the different MAC addresses among the words.
 func findMACs(words []string) (macs []string) {
-	const colonsInMAC = 5
 	for _, word := range words {
-		if strings.Count(word, ":") == colonsInMAC {
-			word = singleDigit.ReplaceAllString(word, "0$0")
-		}
-		if mac, err := pool.ParseMAC(word); err == nil {
+		if mac, err := ParseMAC(word); err == nil {
 			macs = append(macs, mac)
 		}
 	}

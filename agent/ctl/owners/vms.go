@@ -58,8 +58,8 @@ const (
 	VMStopped   = "stopped"
 	VMDeleted   = "deleted"
 	VMUnknown   = "unknown"
-	VMStarting  = "starting" // only in explain: the instance is on no node yet
-	VMAbsent    = "absent"   // only in explain: neither the VM nor an address of it exists
+	VMStarting  = "starting" // not for an address: the instance does not run yet
+	VMAbsent    = "absent"   // not for an address: neither the VM nor an address of it exists
 )
 
 // IsPodGone reports whether the pod that o names is deleted or has ended, and is not stuck. It is also true if o names no pod.

@@ -3,6 +3,7 @@
 package show
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"iter"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/allod/allod/agent/ctl/inventory"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
@@ -67,12 +69,16 @@ func (o *showOptions) listAddresses(cmd *cobra.Command, st store.Store, s snapsh
 	var detailed []view.AddressRow
 	indexOf := map[rowKey]int{} // in detailed
 	inAllNamespaces, listed, hasSpaces := 0, 0, false
+	hasInventory, reserved := o.format != formatTable && o.format != formatNetBox, listReservedForMACs(s)
 	for r := range selected {
 		inAllNamespaces++
 		if !isInNamespace(r) {
 			continue
 		}
 		listed++
+		if o.format == formatTable && (r.IsOfVM() || (len(reserved) > 0 && reserved.Has(inventory.AddressOf(r)))) {
+			hasInventory = true // The table of a pod network needs no list of its pods.
+		}
 		if r.AddressSpace != "" && (o.format != formatNetBox || isForNetBox(r)) {
 			hasSpaces = true
 		}
@@ -87,20 +93,28 @@ func (o *showOptions) listAddresses(cmd *cobra.Command, st store.Store, s snapsh
 	if err := addGroupMembers(cmd, st, detailed); err != nil {
 		return listing{}, err
 	}
+	var inv inventory.Inventory
+	if hasInventory {
+		var err error
+		if inv, err = readInventory(cmd, st, s, askAboutRows(keepRows(selected, isInNamespace))); err != nil {
+			return listing{}, err
+		}
+	}
 	rows := func(yield func(view.AddressRow) bool) {
 		for r := range keepRows(selected, isInNamespace) {
 			if i, isDetailed := indexOf[keyOfRow(r)]; isDetailed {
 				r = detailed[i]
 			}
-			if !yield(r) {
+			if !yield(inv.Complete(r)) {
 				return
 			}
 		}
 	}
 
+	_, isCluster := st.Cluster()
 	l := listing{
 		writeDocument: func(w io.Writer, f output.Format) error { return output.WriteList(w, f, "addresses", rows) },
-		grid:          o.addressGrid(s, rows, detailed, hasSpaces),
+		grid:          o.addressGrid(s, rows, detailed, hasSpaces, hasInventory && isCluster),
 	}
 	if o.isFlagForm {
 		return l, nil
@@ -136,7 +150,7 @@ func (o *showOptions) chooseNamespace(st store.Store) string {
 }
 
 // addressGrid returns the table of the rows. Only those that are also in detailed can have details of their owner.
-func (o *showOptions) addressGrid(s snapshot.Snapshot, rows iter.Seq[view.AddressRow], detailed []view.AddressRow, hasSpaces bool) output.Grid {
+func (o *showOptions) addressGrid(s snapshot.Snapshot, rows iter.Seq[view.AddressRow], detailed []view.AddressRow, hasSpaces, hasInventory bool) output.Grid {
 	type row = view.AddressRow
 	spaceTitle, spaceColumn := o.format.spaceTitle(), ""
 	if hasSpaces {
@@ -161,6 +175,9 @@ func (o *showOptions) addressGrid(s snapshot.Snapshot, rows iter.Seq[view.Addres
 		spaceTitle:  func(r row) string { return r.AddressSpace },
 		"CLAIM":     func(r row) string { return r.ResourceClaim },
 		"STICKY":    func(r row) string { return r.StickyDetails },
+		"MAC":       func(r row) string { return cmp.Or(r.InterfaceMAC, r.MAC) },
+		"INTERFACE": func(r row) string { return r.InterfaceName },
+		"SOURCE":    row.SourceName,
 	}
 	if o.format == formatNetBox {
 		c["ADDRESS"], c["STATUS"], c["DESCRIPTION"] = netBoxAddress, netBoxStatus, netBoxDescription
@@ -188,7 +205,15 @@ func (o *showOptions) addressGrid(s snapshot.Snapshot, rows iter.Seq[view.Addres
 	default:
 		header = "ADDRESS STATE OWNER NODE POOL AGE"
 	}
-	g := c.lazyGrid(header+spaceColumn, rows)
+	switch {
+	case o.format == formatCSV: // Scripts find a column by its position, so none depends on the rows.
+		header += " " + spaceTitle + " MAC INTERFACE SOURCE"
+	case hasInventory:
+		header += spaceColumn + " MAC INTERFACE SOURCE"
+	default:
+		header += spaceColumn
+	}
+	g := c.lazyGrid(header, rows)
 	for i, column := range g.Columns {
 		switch column.Title {
 		case "STATE":

@@ -101,7 +101,7 @@ type ReservationList struct {
 	Reservations []ReservationRow `json:"reservations"`
 }
 
-func (o *showOptions) listReservations(cmd *cobra.Command, _ store.Store, s snapshot.Snapshot) (listing, error) {
+func (o *showOptions) listReservations(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
 	list := ReservationList{Reservations: []ReservationRow{}}
 	var known []string
 	var cells, prefixes [][]string
@@ -120,6 +120,17 @@ func (o *showOptions) listReservations(cmd *cobra.Command, _ store.Store, s snap
 			continue
 		}
 		list.Reservations = append(list.Reservations, r)
+	}
+	if err := view.CheckKnown("reservation", known, o.names...); err != nil {
+		return listing{}, err
+	}
+	if o.format != formatNetBox {
+		if err := addHolders(cmd, st, s, list.Reservations); err != nil {
+			return listing{}, err
+		}
+	}
+	hostOfCells := map[int]view.MACReservationRow{}
+	for _, r := range list.Reservations {
 		name, exported := r.Name, r.ReservedCIDRs
 		if r.isSuperseded {
 			exported = nil // It also covers ranges whose addresses are assigned.
@@ -157,7 +168,7 @@ func (o *showOptions) listReservations(cmd *cobra.Command, _ store.Store, s snap
 		}
 		for _, h := range r.Hosts {
 			row := make([]string, len(titles)) // A MAC reservation's row has no counts, because those of its reservation include it.
-			row[0], row[1] = name, h.Pool
+			row[0], row[1], hostOfCells[len(cells)] = name, h.Pool, h
 			cells, spacesOfCells = append(cells, append(row, h.Name, h.MAC, h.Address.String())), append(spacesOfCells, r.AddressSpace)
 			description := "Allod reservation " + r.Name + ", MAC address " + h.MAC + output.Prefixed(" ", h.Name)
 			prefixes = append(prefixes, []string{netip.PrefixFrom(h.Address, h.Address.BitLen()).String(), "reserved", description})
@@ -168,7 +179,7 @@ func (o *showOptions) listReservations(cmd *cobra.Command, _ store.Store, s snap
 	if !o.isFlagForm {
 		l.ifEmpty = "No reservations found" + o.describeFilters() + "."
 	}
-	if slices.ContainsFunc(list.Reservations, func(r ReservationRow) bool { return len(r.Hosts) > 0 }) {
+	if len(hostOfCells) > 0 {
 		titles = append(titles, "MACHINE", "MAC", "ADDRESS")
 		for i, row := range cells {
 			cells[i] = append(row, make([]string, len(titles)-len(row))...)
@@ -179,5 +190,8 @@ func (o *showOptions) listReservations(cmd *cobra.Command, _ store.Store, s snap
 		l.grid, spacesOfCells = netBoxGrid(prefixes), spacesOfPrefixes
 	}
 	l.grid = withSpaces(l.grid, o.format, spacesOfCells, func(space string) string { return space })
-	return l, view.CheckKnown("reservation", known, o.names...)
+	if len(hostOfCells) > 0 && o.format != formatNetBox {
+		l.grid = withHolders(l.grid, o.format, hostOfCells)
+	}
+	return l, nil
 }

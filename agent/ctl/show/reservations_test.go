@@ -8,7 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/internal/problem"
@@ -32,11 +35,13 @@ func TestHostsAreNamed(t *testing.T) {
 	s := snapshottest.Sound(t)
 	addrs := []netip.Addr{netip.MustParseAddr("10.64.0.65"), netip.MustParseAddr("10.64.9.1")}
 	s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{Name: "db", MAC: "00:50:56:aa:bb:01", Addrs: addrs}}}}
-	l, err := (&showOptions{format: formatTable}).listReservations(nil, nil, s)
+	cmd := &cobra.Command{}
+	cmd.SetContext(t.Context())
+	l, err := (&showOptions{format: formatTable}).listReservations(cmd, clustertest.NewServer(t).Cluster, s)
 	want := [][]string{
-		{"vms", "default-v4", "10.64.0.0/16", "2", "1", "", "", ""},
-		{"vms", "default-v4", "", "", "", "db", "00:50:56:aa:bb:01", "10.64.0.65"},
-		{"vms", "default-v4", "", "", "", "db", "00:50:56:aa:bb:01", "10.64.9.1"},
+		{"vms", "default-v4", "10.64.0.0/16", "2", "1", "", "", "", "", ""},
+		{"vms", "default-v4", "", "", "", "db", "00:50:56:aa:bb:01", "10.64.0.65", "shop/web-0", "deleted"},
+		{"vms", "default-v4", "", "", "", "db", "00:50:56:aa:bb:01", "10.64.9.1", "", "absent"},
 	}
 	if err != nil || !slices.EqualFunc(l.grid.Rows, want, slices.Equal) {
 		t.Errorf("got %q, %v", l.grid.Rows, err)

@@ -90,6 +90,7 @@ show never changes anything.
   blocks                  each block, and the node that has claimed it
   borrowed                each address that a node has from another node's block
   reservations [NAME...]  how many addresses of each pool a reservation covers, and its hosts
+                          with their holders
   tunnels                 each node and its tunnels, then the problems of the network
   configuration           each setting, and its default
 
@@ -100,6 +101,15 @@ one. The flags --addresses and --borrowed list all namespaces.
 -o wide adds columns, such as the state of a VM or a sticky address, and never shortens a
 value. -o csv has these columns for a spreadsheet. -o netbox is CSV for the bulk import of
 NetBox: addresses as IP addresses, and pools, blocks and reservations as prefixes.
+
+"show addresses" has the MAC address, the INTERFACE as its user has named it, and the SOURCE
+of each IP: static, reserved, sticky, kept (by a VM) or automatic. A cell is empty if the
+cluster does not tell, and SOURCE also if a new start would not get that IP. Without -o, these
+columns appear if a VM or a MAC reservation has one of the IPs.
+
+In "show reservations", the HOLDER of a machine is the owner of its IP, or else a pod or VM with
+its MAC address. STATE is running, starting, stopped, deleted or unknown. It is absent without
+a holder, as for a machine that has not moved yet. REMARK says how the cluster differs.
 
 USABLE is the sum of IN USE, COOLING and FREE. TOTAL, for blocks and in CSV, also counts
 RESERVED, which includes the pool's network and broadcast address. The STATUS of a pool says

@@ -52,11 +52,14 @@ func WhoHasCommand(program problem.Program, ds store.Opener) *cobra.Command {
 	o := &whoHas{ds: ds}
 	cmd := &cobra.Command{
 		Use:   "who-has ADDRESS...",
-		Short: "Show who has an IP address, or who had it earlier",
+		Short: "Show who has an IP or MAC address, or who had an IP earlier",
 		Long: `Show who has an IP address, since when, and whether it will be released. For a free
 address, show its last owner. With --at, show who had the address at that time.
 There is an answer for each address space with a pool that contains the address.
 who-has never changes the datastore.
+
+For a MAC address, show its MAC reservation, and each pod or VM that has it, with its IPs.
+That reads all pods and VMs. Write it with colons, hyphens, dots or no separator.
 
 Past owners come from a journal on each node, or beside the embedded store. On a cluster,
 reading the journals needs the permission to create pods/exec in the agents' namespace.
@@ -65,6 +68,7 @@ If a journal cannot be read or does not reach back far enough, who-has says so.
 Whether an owner exists is read from the API server. An embedded store knows no pods:
 on one host "allod-agent release --stopped --dry-run" says which containers have stopped.`,
 		Example: fmt.Sprintf(`  %[1]s who-has 10.64.0.70
+  %[1]s who-has 00:50:56:aa:bb:31
   %[1]s who-has 10.64.0.70 --at "1h ago"
   %[1]s who-has 10.64.0.70 --at "2026-12-27 14:05" --node node-a
   %[1]s who-has 10.64.0.70 fd00:64::5 -o json`, program),
@@ -79,13 +83,16 @@ on one host "allod-agent release --stopped --dry-run" says which containers have
 }
 
 func (o *whoHas) run(cmd *cobra.Command, args []string) error {
-	addrs, err := cli.ParseIPs(args)
+	addrs, macs, err := parseAddresses(args)
 	if err != nil {
 		return config.UsageError{Err: err}
 	}
 	progress := output.NewProgress(cmd.ErrOrStderr())
 	var at history.Moment
 	if cmd.Flags().Changed("at") {
+		if len(macs) > 0 {
+			return config.UsageError{Err: errors.New("--at works only with IP addresses, because the journals have no MAC addresses; ask about the machine's IP")}
+		}
 		if at, err = history.ParseMoment(o.at, time.Now()); err != nil {
 			return config.UsageError{Err: fmt.Errorf("--at: %w", err)}
 		}
@@ -118,6 +125,15 @@ func (o *whoHas) run(cmd *cobra.Command, args []string) error {
 	search.At, search.Only, search.Progress, search.Program = at.Time, o.nodes, progress, program
 	if err := addHistory(cmd.Context(), list.Addresses, search, findPlaces(stored, addrs)); err != nil {
 		return err
+	}
+	if len(macs) > 0 { // No selector finds a MAC address.
+		if err := part.AddEverything(cmd.Context()); err != nil {
+			return err
+		}
+		s = part.Snapshot()
+		if err := addMACs(cmd.Context(), &list, st, s, macs); err != nil {
+			return err
+		}
 	}
 	width := output.TerminalOf(cmd.OutOrStdout()).Width
 	if err := o.out.Write(cmd.OutOrStdout(), list, func(w io.Writer) { list.WriteText(w, min(width, output.DefaultWidth)) }); err != nil {

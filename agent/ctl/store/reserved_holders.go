@@ -5,19 +5,15 @@ package store
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/internal/multus"
-	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -122,27 +118,16 @@ func (c *Cluster) listInterfaces(ctx context.Context, list ownerList) (map[strin
 			byName[pod.Name] = has
 		})
 	}
-	listVMs := func(resource schema.GroupVersionResource, pathToSpec ...string) error {
-		vms := c.API.Dynamic.Resource(resource).Namespace(list.namespace)
-		return kubewatch.ForEach(ctx, vms.List, metav1.ListOptions{}, func(vm *unstructured.Unstructured) {
-			spec, has := readGuestSpec(vm, pathToSpec), byName[vm.GetName()]
-			has.exists, has.links = true, append(has.links, spec.ListLinks(func(guest.Interface) bool { return true })...)
+	vms, err := c.ListVMs(ctx, list.namespace)
+	for name, vm := range vms {
+		has := interfaces{exists: true}
+		for _, spec := range []guest.Spec{vm.Template.Spec, vm.InstanceSpec} {
+			has.links = append(has.links, spec.ListLinks(func(guest.Interface) bool { return true })...)
 			for _, i := range spec.Domain.Devices.Interfaces {
 				has.addMAC(i.MACAddress)
 			}
-			byName[vm.GetName()] = has
-		})
+		}
+		byName[name.Name] = has
 	}
-	if err := listVMs(ownerlookup.VMResource, "spec", "template", "spec"); err != nil {
-		return nil, err
-	}
-	return byName, listVMs(ownerlookup.VMIResource, "spec")
-}
-
-// readGuestSpec ignores errors, because KubeVirt validates the types, and the object has just been decoded.
-func readGuestSpec(vm *unstructured.Unstructured, path []string) (spec guest.Spec) {
-	fields, _, _ := unstructured.NestedFieldNoCopy(vm.Object, path...)
-	text, _ := json.Marshal(fields)
-	_ = json.Unmarshal(text, &spec)
-	return spec
+	return byName, err
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -48,13 +47,9 @@ type HolderRow struct {
 	NodeIPOf string `json:"nodeIPOf,omitempty"`
 	// Hosts are the hosts of reservations that have the address. More than one MAC address is a conflict.
 	Hosts []MACReservationRow `json:"hosts,omitempty"`
-	// Source says why its interface gets the address. Only "explain pod" and "explain vm" set it, and not for an address
-	// that a new start would replace. SourceDetails says the same in words.
-	Source        choice.Source `json:"source,omitempty"`
-	SourceDetails string        `json:"-"`
-	// InterfaceMAC is the MAC address of that interface, if it is known. MACDetails adds its MAC reservation.
-	InterfaceMAC string `json:"interfaceMAC,omitempty"`
-	MACDetails   string `json:"-"`
+	// SourceDetails is Source in words, and MACDetails is InterfaceMAC with its MAC reservation.
+	SourceDetails string `json:"-"`
+	MACDetails    string `json:"-"`
 	// History has the last owner of a free or cooling address, or the answer for the time of --at.
 	History *history.Answer `json:"history,omitempty"`
 }
@@ -66,6 +61,12 @@ type MACReservationRow struct {
 	MAC         string     `json:"mac"`
 	Address     netip.Addr `json:"address"`
 	Pool        string     `json:"pool,omitempty"`
+	// Holder is the owner of the address, or else a pod or VM with the MAC address. State is that of the holder, and
+	// [owners.VMAbsent] without one. Remark says how the cluster differs from the reservation.
+	Holder    string `json:"holder,omitempty"`
+	Namespace string `json:"namespace,omitempty"`
+	State     string `json:"state,omitempty"`
+	Remark    string `json:"remark,omitempty"`
 }
 
 // NewMACReservationRow returns the row of an entry. pools are those of its address space.
@@ -83,6 +84,7 @@ const whyFree = "The IP is not allocated"
 // HolderList is the document of who-has in JSON and YAML.
 type HolderList struct {
 	Addresses []HolderRow `json:"addresses"`
+	MACs      []MACRow    `json:"macs,omitempty"`
 	// Unknown says why pods, VMs, keepers or Services could not be read.
 	Unknown string `json:"unknown,omitempty"`
 	// UsersUnknown says why the pods that use an address without owning it could not be searched for.

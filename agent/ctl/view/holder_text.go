@@ -31,6 +31,12 @@ func (l HolderList) WriteText(w io.Writer, width int) {
 			p.writePresent(r)
 		}
 	}
+	for i, r := range l.MACs {
+		if i+len(l.Addresses) > 0 {
+			fmt.Fprintln(w)
+		}
+		p.writeMAC(r)
+	}
 	notes := []string{
 		output.Prefixed("Owners are not known: ", l.Unknown),
 		output.Prefixed("It is unknown whether a pod uses an IP without a record: ", l.UsersUnknown),

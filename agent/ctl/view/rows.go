@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -126,6 +127,13 @@ type AddressRow struct {
 	Range string `json:"range,omitempty"`
 	// ResourceClaim is set for the address of a DRA device. IfName is then the device, and Network its profile.
 	ResourceClaim string `json:"resourceClaim,omitempty"`
+
+	// No record has the last fields, so only the commands that read the pod or the VM set them. InterfaceName is the
+	// interface as its user has named it.
+	InterfaceName string `json:"interfaceName,omitempty"`
+	InterfaceMAC  string `json:"interfaceMAC,omitempty"`
+	// Source says why the interface gets the address. It is "" for one that a new start would replace.
+	Source choice.Source `json:"source,omitempty"`
 }
 
 func formatUsage(u pool.Usage) Usage {

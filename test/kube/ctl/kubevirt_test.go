@@ -19,8 +19,12 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/virt"
 	"github.com/allod/allod/vmipam"
@@ -140,6 +144,28 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		run("migrate rename-node node-b node-z --force").ends(0, "1 address")
 		run("who-has %s", shared).onOneLine().ends(0, "target "+m.Target.Name+" on node-z")
 		Expect(db.start("node-a")).To(Equal(addr))
+	})
+
+	It("give one inventory of a VM that runs, and then stops", func(ctx SpecContext) {
+		const mac = "00:50:56:aa:bb:31"
+		spec := fmt.Sprintf(`{"networks": [{"name": "office", "pod": {}}], "domain": {"devices": {"interfaces": [{"name": "office", "bridge": {}, "macAddress": %q}]}}}`, mac)
+		for resource, merge := range map[string]string{"virtualmachineinstances": `{"spec": %s}`, "virtualmachines": `{"spec": {"template": {"spec": %s}}}`} {
+			objects := raw.Resource(schema.GroupVersionResource{Group: vmipam.Group, Version: "v1", Resource: resource}).Namespace(namespace)
+			suite.Must(objects.Patch(ctx, "db", types.MergePatchType, fmt.Appendf(nil, merge, spec), metav1.PatchOptions{}))
+		}
+		run("show addresses -A").onOneLine().ends(0, mac+" office kept").lacks("note:")
+		hosts := fmt.Sprintf(`hosts: [{name: db, mac: %q, addresses: [%s]}, {name: print, mac: "00:50:56:aa:bb:73", addresses: [10.64.0.73]}]`, mac, addr)
+		o.apply(apiserver.Manifest(v1alpha1.KindReservation, "vms", hosts)).ends(0)
+		expectInventory := func(state string) {
+			GinkgoHelper()
+			run("show addresses -A -o csv").ends(0, mac+",office,reserved").lacks("note:")
+			run("show reservations -o csv").ends(0, fmt.Sprintf("db,%s,%s,,VM shop/db,shop,%s,", mac, addr, state), "10.64.0.73,,,,absent,").lacks("note:")
+			run("who-has 0050.56AA.BB31").onOneLine().ends(0, "VM shop/db, "+state, addr.String()+" (reserved)", "IPReservation vms")
+		}
+		expectInventory("running")
+		db.stop()
+		expectInventory("stopped")
+		run("who-has %s --at 14:05", mac).ends(2, "--at")
 	})
 
 	It("list the VMs to show many addresses", func() {
