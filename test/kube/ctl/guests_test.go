@@ -14,7 +14,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
@@ -75,7 +74,7 @@ var _ = Describe("status about a guest on a LAN", func() {
 		must(t, server.Apply(ctx, []byte(`{apiVersion: k8s.cni.cncf.io/v1, kind: NetworkAttachmentDefinition, metadata: {namespace: shop, name: vm-lan},
 			spec: {config: '{"cniVersion": "1.0.0", "name": "net", "type": "bridge", "ipam": {"type": "allod", "ipv4Pools": ["lan"]}}'}}`)))
 		DeferCleanup(func(ctx SpecContext) {
-			must(t, raw.Resource(apiserver.Networks).Namespace(namespace).Delete(ctx, "vm-lan", metav1.DeleteOptions{}))
+			must(t, raw.Resource(apiserver.Networks).Namespace(namespace).Delete(ctx, "vm-lan", deleteNow))
 		})
 		addr = run(ctx)
 	})

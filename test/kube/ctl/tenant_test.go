@@ -20,7 +20,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/kube/apiserver"
@@ -46,13 +45,7 @@ const networkRole = `
 {apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: read-networks},
   rules: [{apiGroups: [k8s.cni.cncf.io], resources: [network-attachment-definitions], verbs: [get]}]}`
 
-const definitionsCRD = "network-attachment-definitions.k8s.cni.cncf.io"
-
-const tenantNetworks = `
-{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: ` + definitionsCRD + `},
-  spec: {group: k8s.cni.cncf.io, scope: Namespaced, names: {kind: NetworkAttachmentDefinition, plural: network-attachment-definitions},
-    versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}
----
+const tenantNetworks = apiserver.NetworksCRD + `---
 {apiVersion: k8s.cni.cncf.io/v1, kind: NetworkAttachmentDefinition, metadata: {namespace: shop, name: net},
   spec: {config: '{"cniVersion": "1.0.0", "name": "net", "type": "bridge", "ipam": {"type": "allod", "ipv4Pools": ["v4"]}}'}}`
 
@@ -91,8 +84,7 @@ var _ = Describe("a tenant with allod-tenant and the role admin in its namespace
 		startReportingAgent(t, "node-a")
 		must(t, server.Apply(ctx, []byte(tenantNetworks)))
 		DeferCleanup(func(ctx SpecContext) {
-			crds := schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
-			must(t, raw.Resource(crds).Delete(ctx, definitionsCRD, deleteNow))
+			must(t, raw.Resource(apiserver.Networks).Namespace(namespace).Delete(ctx, "net", deleteNow))
 			must(t, server.Core().CoreV1().Pods(rivals).DeleteCollection(ctx, deleteNow, everything))
 		})
 

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 	"github.com/allod/allod/test/kube/virt"
 )
@@ -31,7 +32,7 @@ var _ = Describe("A node without the bridge of a VM", func() {
 	}
 
 	It("is named beforehand, refuses the migration, and fails status once a VM runs there", func(ctx SpecContext) {
-		Expect(cluster.Server.Apply(ctx, []byte(definitionsCRD))).To(Succeed())
+		Expect(cluster.Server.Apply(ctx, []byte(apiserver.NetworksCRD))).To(Succeed())
 		addPool(ctx, "office", "cidr: 192.168.40.0/24, gateway: 192.168.40.1, ranges: [{addresses: [192.168.40.21-192.168.40.21]}], assignmentMode: Manual")
 		manifest := writeManifest(definition)
 		kubectl(ctx, "create", "-f", manifest)
