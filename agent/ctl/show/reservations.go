@@ -31,7 +31,8 @@ type ReservationRow struct {
 
 	AddressSpace string `json:"addressSpace,omitempty"`
 	// Hosts has a row for each address of each host.
-	Hosts []view.MACReservationRow `json:"hosts,omitempty"`
+	Hosts             []view.MACReservationRow `json:"hosts,omitempty"`
+	NamespaceSelector string                   `json:"namespaceSelector,omitempty"`
 
 	isSuperseded bool // it is a range copy that withholds nothing
 }
@@ -56,7 +57,7 @@ func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow
 	}
 	rows := []ReservationRow{}
 	for _, r := range s.Reservations {
-		row := ReservationRow{Name: r.Name, ReservedCIDRs: []string{}, Pools: []ReservedRow{}, AddressSpace: s.AddressSpace}
+		row := ReservationRow{Name: r.Name, ReservedCIDRs: []string{}, Pools: []ReservedRow{}, AddressSpace: s.AddressSpace, NamespaceSelector: r.NamespaceSelector}
 		for _, c := range r.CIDRs {
 			row.ReservedCIDRs = append(row.ReservedCIDRs, c.String())
 		}
@@ -150,6 +151,9 @@ func (o *showOptions) listReservations(cmd *cobra.Command, st store.Store, s sna
 		if (pool.Reservation{Name: r.Name}).IsPartOf(reserve.ServicesName) && o.format.isForPeople() {
 			name += " (Allod's own)"
 			notes = append(notes, fmt.Sprintf(`note: the collector maintains %s, with the external IPs of Services. "%s who-has IP" names the Service.`, r.Name, cli.Program(cmd)))
+		}
+		if r.NamespaceSelector != "" && o.format.isForPeople() {
+			notes = append(notes, fmt.Sprintf("note: the MAC reservations of %s are only for namespaces that match %q.", r.Name, r.NamespaceSelector))
 		}
 		for _, cidr := range exported {
 			prefixes = append(prefixes, []string{cidr, "reserved", "Allod reservation " + r.Name})

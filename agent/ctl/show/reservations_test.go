@@ -34,7 +34,7 @@ func TestCountsOfAReservation(t *testing.T) {
 func TestHostsAreNamed(t *testing.T) {
 	s := snapshottest.Sound(t)
 	addrs := []netip.Addr{netip.MustParseAddr("10.64.0.65"), netip.MustParseAddr("10.64.9.1")}
-	s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{Name: "db", MAC: "00:50:56:aa:bb:01", Addrs: addrs}}}}
+	s.Reservations = []pool.Reservation{{Name: "vms", NamespaceSelector: "team=a", Hosts: []pool.MACReservation{{Name: "db", MAC: "00:50:56:aa:bb:01", Addrs: addrs}}}}
 	cmd := &cobra.Command{}
 	cmd.SetContext(t.Context())
 	l, err := (&showOptions{format: formatTable}).listReservations(cmd, clustertest.NewServer(t).Cluster, s)
@@ -45,6 +45,9 @@ func TestHostsAreNamed(t *testing.T) {
 	}
 	if err != nil || !slices.EqualFunc(l.grid.Rows, want, slices.Equal) {
 		t.Errorf("got %q, %v", l.grid.Rows, err)
+	}
+	if len(l.notes) != 1 || !strings.Contains(l.notes[0], "team=a") {
+		t.Errorf("the notes %q lack the selector", l.notes)
 	}
 	for _, addr := range addrs {
 		row := view.NewHolderRow(s, s.Find(addr)[0], owners.Judge(s, owners.Unknown(""), problem.Agent))
