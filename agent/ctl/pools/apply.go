@@ -203,15 +203,15 @@ func (c ClusterEditor) writeAll(ctx context.Context, objects []v1alpha1.Object) 
 			done = append(done, a)
 			continue
 		}
-		outcome := "was not written"
+		outcome, advice := "was not written", "remove the cause, and then apply the manifests"
 		if !errors.Is(err, datastore.ErrRefused) {
-			outcome = "may have been written or not"
+			outcome, advice = "may have been written or not", "it is safe to apply the same manifests again"
 		}
 		text := fmt.Sprintf("%d of %d objects are written, %s %s", i, len(objects), store.RefOf(o), outcome)
 		if rest := objects[i+1:]; len(rest) > 0 {
 			text += ", " + joinRefs(refsOf(rest)) + " not tried"
 		}
-		return done, fmt.Errorf("%w. %s. No pool was activated; it is safe to apply the same manifests again", err, text)
+		return done, fmt.Errorf("%w. %s. No pool was activated; %s", err, text, advice)
 	}
 	return done, nil
 }

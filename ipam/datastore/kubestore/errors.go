@@ -77,7 +77,14 @@ func translateSubresourceError(verb, kind, name, subresource string, err error) 
 
 func isCertainlyNotApplied(err error) bool {
 	var s apierrors.APIStatus // not an error type, so errors.AsType does not accept it
-	return errors.As(err, &s) && slices.Contains(refusalCodes, s.Status().Code)
+	return (errors.As(err, &s) && slices.Contains(refusalCodes, s.Status().Code)) || isTooLarge(err)
+}
+
+// isTooLarge reports whether an object exceeds a limit of the API server, of its client for etcd, or of etcd. The API
+// server passes the last two on as internal errors, which only their text tells from others.
+func isTooLarge(err error) bool {
+	hasText := strings.Contains(err.Error(), "etcdserver: request is too large") || strings.Contains(err.Error(), "trying to send message larger than max")
+	return apierrors.IsRequestEntityTooLargeError(err) || (apierrors.IsInternalError(err) && hasText)
 }
 
 // adviceFor returns the remedy for an error that an operator can correct, else "".
@@ -88,6 +95,8 @@ func adviceFor(verb, resource string, err error) string {
 			verb, resource, v1alpha1.Group)
 	case apierrors.IsBadRequest(err) && strings.Contains(err.Error(), "unknown field"):
 		return "; the installed CRDs are older than this field: upgrade Allod first"
+	case isTooLarge(err) && resource == v1alpha1.Resource(v1alpha1.KindReservation).Resource:
+		return "; the reservation is too large to be stored: split it into several, each with its own name"
 	case apierrors.IsUnauthorized(err):
 		return "; the credential is unknown or has expired: renew the token in the kubeconfig"
 	case apierrors.IsNotFound(err):

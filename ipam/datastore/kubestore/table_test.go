@@ -135,7 +135,11 @@ func TestOutcomesOfWrites(t *testing.T) {
 		"bad request":         {func(w http.ResponseWriter) { failure(w, http.StatusBadRequest, "BadRequest") }, true},
 		"invalid":             {func(w http.ResponseWriter) { failure(w, http.StatusUnprocessableEntity, "Invalid") }, true},
 		"too large":           {func(w http.ResponseWriter) { failure(w, http.StatusRequestEntityTooLarge, "RequestEntityTooLarge") }, true},
-		"not served":          {func(w http.ResponseWriter) { http.Error(w, "404 page not found", http.StatusNotFound) }, true},
+		"too large for etcd": {func(w http.ResponseWriter) {
+			w.WriteHeader(http.StatusInternalServerError)
+			fmt.Fprint(w, `{"kind":"Status","apiVersion":"v1","status":"Failure","code":500,"message":"etcdserver: request is too large"}`)
+		}, true},
+		"not served": {func(w http.ResponseWriter) { http.Error(w, "404 page not found", http.StatusNotFound) }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, f := serve(t, func(_ int, w http.ResponseWriter, _ *http.Request) { tt.answer(w) })

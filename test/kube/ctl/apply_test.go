@@ -6,6 +6,7 @@ package ctl
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
@@ -193,6 +195,17 @@ func TestApplyCutShort(t *testing.T) {
 	o.apply(all).ends(0, "ippool/one admitted", "ippool/two created", "ipreservation/r created")
 	wantCondition(t, "one", active)
 	wantCondition(t, "two", active)
+}
+
+// A dry run does not reach etcd, so only the write fails.
+func TestApplyOfAReservationThatEtcdRefuses(t *testing.T) {
+	hosts := make([]string, pool.MaxMACReservations)
+	for i := range hosts {
+		const form = `{name: %[1]s, mac: "02:00:00:00:%02[2]x:%02[3]x", addresses: [%[4]s:1:%[5]x, %[4]s:2:%[5]x, %[4]s:3:%[5]x, %[4]s:4:%[5]x]}`
+		hosts[i] = fmt.Sprintf(form, strings.Repeat("n", pool.MaxMACReservationName), i>>8, i&255, "fd00:1111:2222:3333:4444:5555", i)
+	}
+	administrator(t).apply(apiserver.Manifest(v1alpha1.KindReservation, "large", "hosts: ["+strings.Join(hosts, ", ")+"]")).
+		ends(1, "split it", "ipreservation/large was not written").lacks("the same manifests again")
 }
 
 // A second apply of the same manifests writes nothing.
