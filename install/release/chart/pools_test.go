@@ -216,6 +216,13 @@ func TestArgoCDChecksBeforeItChangesAnything(t *testing.T) {
 	}
 }
 
+func TestArgoCDAppliesTheReservationsOnTheServer(t *testing.T) {
+	got := render(t, pack(t, realManifests(t)), "ipam", "reservations: {routers: [10.64.0.0/28]}")
+	if options := at(got["ConfigMap/allod-pools"], "metadata", "annotations", "argocd.argoproj.io/sync-options"); options != "ServerSideApply=true" {
+		t.Errorf("the ConfigMap has the sync options %v", options)
+	}
+}
+
 // TestChartHasTheObjectsOfTheManifests shows that install.yaml has the same CRDs.
 func TestNoToolDeletesACRDOrAPool(t *testing.T) {
 	defaultPool := must[archive.File](t)(realManifests(t).File("default-pool.yaml"))

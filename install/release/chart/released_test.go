@@ -42,6 +42,7 @@ var probes = map[string]string{
 	"natExcept":                   "[10.7.0.0/16]",
 	"underlay":                    "[probe0]",
 	"vmEndpointsPolicy":           "true",
+	"vmDNS":                       "{networks: [probe], nameservers: [10.7.0.2], searches: [probe.example.com]}",
 	"tunnelMode":                  "IPIP",
 	"natOutgoing":                 "false",
 	"apiServer":                   "{host: probe, port: 7}",

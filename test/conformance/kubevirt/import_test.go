@@ -83,7 +83,7 @@ func (s *site) followImportUntilMove(ctx context.Context) {
 	Expect(s.run(ctx, "kubectl allod apply -f running.yaml")).To(And(HaveSuffix("ipreservation/running created"), Not(ContainSubstring("warning"))))
 	s.startDHCPServer(ctx, lanDNS+s.run(ctx, readBlock("3. Tell the LAN's DHCP server", "sh")))
 
-	const stepDNS = "4. Set the DNS servers for the network"
+	const stepDNS = "Without Helm" // test/kube/kubevirt shows that the Helm value does the same
 	policy := readBlock(stepDNS, "yaml")
 	if !strings.Contains(s.run(ctx, "kubectl get --raw /apis/admissionregistration.k8s.io/v1"), "MutatingAdmissionPolicy") {
 		policy = strings.ReplaceAll(policy, "k8s.io/v1\n", "k8s.io/v1beta1\n")

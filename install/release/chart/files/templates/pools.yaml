@@ -86,7 +86,9 @@ subjects: [{ kind: ServiceAccount, name: allod-pools, namespace: {{ quote .Relea
 ---
 apiVersion: v1
 kind: ConfigMap
+{{- /* A client-side apply copies the object into an annotation, which is too small for 2,800 MAC reservations. */}}
 metadata: {{- $metadata }}
+    argocd.argoproj.io/sync-options: ServerSideApply=true
   namespace: {{ quote .Release.Namespace }}
 data: {{- toYaml $files | nindent 2 }}
 
