@@ -12,13 +12,14 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
 // A server-side apply stands in for Argo CD and Flux. test/kube/kubevirt installs the Helm values of their examples.
 var _ = It("The manual's LAN in Git gives a MAC address the IP of the last sync", func(ctx SpecContext) {
 	const mac = "02:00:00:00:10:21"
-	Expect(cluster.Server.Apply(ctx, []byte(definitionsCRD))).To(Succeed())
+	Expect(cluster.Server.Apply(ctx, []byte(apiserver.NetworksCRD))).To(Succeed())
 	Expect(cluster.Server.Apply(ctx, []byte(lab.NamespaceManifest("shop")))).To(Succeed())
 	user := addTeam(ctx, "synced")
 	lan := suite.ManualBlock(suite.ManualSection(cluster.Root, "distributions.md", "A LAN in Git"), "yaml")
