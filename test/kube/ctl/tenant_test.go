@@ -107,6 +107,15 @@ var _ = Describe("a tenant with allod-tenant and the role admin in its namespace
 				must(t, server.DeletePod(ctx, in, name))
 			}
 		}
+		var hosts []string
+		for in, mac := range map[string]string{namespace: "02:00:00:00:00:02", rivals: "02:00:00:00:00:03"} {
+			asks := withAnnotation("k8s.v1.cni.cncf.io/networks", `[{"name": "net", "namespace": "shop", "mac": "`+mac+`"}]`)
+			o := start(t, "node-b", "printer", asks, func(p *corev1.Pod) { p.Namespace = in })
+			o.Namespace, o.IfName = in, "net1"
+			hosts = append(hosts, fmt.Sprintf("{mac: %q, addresses: [%s]}", mac, add(t, o, 1)[0].Addr))
+			must(t, server.SetPodStatus(ctx, in, o.Pod, corev1.PodRunning))
+		}
+		must(t, server.Apply(ctx, []byte(apiserver.Manifest(v1alpha1.KindReservation, "printers", "hosts: ["+strings.Join(hosts, ", ")+"]"))))
 		start(t, "node-a", "new")
 		start(t, "node-a", "their-new", ofRivals)
 		start(t, "node-a", "copy", withAnnotation("ipam.allod.io/ipAddrs", ips["their-web"].String()))
@@ -198,6 +207,8 @@ var _ = Describe("a tenant with allod-tenant and the role admin in its namespace
 		Entry(nil, "who-has $gone $deleted", "unknown whether it still runs", "the VM was deleted"),
 		Entry(nil, "who-has $their-web $their-gone $their-db $their-stopped", "unknown whether the pod exists", "unknown whether the VM exists"),
 		Entry(nil, "who-has 10.64.0.200 10.64.0.201 192.0.2.1", "reserved for", "is free", "not managed"),
+		Entry(nil, "who-has 02:00:00:00:00:02", "is the MAC address of pod shop/printer"),
+		Entry(nil, "who-has 02:00:00:00:00:03 02:00:00:00:00:01", "It is not known", "rivals/printer"),
 		Entry(nil, "show addresses -n shop", "shop/web"),
 		Entry(nil, "show addresses -A", "shop/web", "rivals/their-web"),
 		Entry(nil, "show addresses --node node-idle", "unknown whether node"),
@@ -217,7 +228,7 @@ var _ = Describe("a tenant with allod-tenant and the role admin in its namespace
 				run(tenant, "show "+subject+" -o "+format).ends(0)
 			}
 		}
-		run(tenant, "show addresses -A -o csv").ends(0, "running, pod virt-launcher-db-", "stopped")
+		run(tenant, "show addresses -A -o csv").ends(0, "running, pod virt-launcher-db-", "stopped", "02:00:00:00:00:02").lacks("02:00:00:00:00:03")
 	})
 
 	It("gets a prediction for a VM on a LAN once it may read the network", func(ctx SpecContext) {
@@ -258,9 +269,9 @@ func listGuesses(path string, own, whole any) (guesses []string) {
 			return nil
 		}
 		for key, value := range own {
-			isDefault := key == "verdict" && own["reason"] == "OwnerNotKnown" // what is unknown is kept
+			isOfUnknown := key == "incomplete" || (key == "verdict" && own["reason"] == "OwnerNotKnown") // what is unknown is kept
 			isHint := key == "action" && other != nil && other[key] == nil
-			if !isDefault && !isHint {
+			if !isOfUnknown && !isHint {
 				guesses = append(guesses, listGuesses(path+"."+key, value, other[key])...)
 			}
 		}
