@@ -53,6 +53,8 @@ type header struct {
 	name, mac, ip, network []int
 	// state are the columns that can say that a row has ended or is disabled.
 	state []int
+	// expiry are the columns with the ends of leases.
+	expiry []int
 	// unsureIP are the columns that may have the machine's IP. No IP is taken from them.
 	unsureIP []int
 	// otherMAC are further columns that may have MAC addresses, such as those of a second interface.
@@ -81,6 +83,9 @@ func parseHeader(cells []string, o Options) header {
 	for i := range folded {
 		if isAboutEnd(folded[i]) {
 			h.state = append(h.state, i)
+		}
+		if title := strings.ReplaceAll(h.titles[i], "_", " "); title != "" && expiryTitle.FindString(title) == title {
+			h.expiry = append(h.expiry, i)
 		}
 	}
 	if o.NameColumn == "" {
@@ -134,7 +139,7 @@ func (h header) check(o Options) error {
 	case len(h.mac) > 1:
 		return fmt.Errorf("the columns %s may each have the MAC address; name the right one with --mac-column", h.listTitles(h.mac))
 	case len(h.ip)+len(h.unsureIP) == 0:
-		return errors.New("no column of IPs was recognized; name it with --ip-column")
+		return errors.New("no column of IPs was recognized; export a list that has the machines' own IPs, or name their column with --ip-column")
 	}
 	return nil
 }

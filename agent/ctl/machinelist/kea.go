@@ -38,7 +38,7 @@ func (h header) readLease(e *entry, cells []string, now time.Time) {
 	e.lease = &lease{expiry: expiry, isExpired: err == nil && field(keaLifetime) != infinite && expiry < now.Unix()}
 	switch {
 	case field(keaLifetime) == "0" || !slices.Contains([]string{"", "0", "default", "assigned"}, field("state")):
-		e.ended = "its lease has ended"
+		e.ignored = "its lease has ended"
 	case !slices.Contains([]string{"", "0", "iana"}, field("leasetype")):
 		e.ignored = "it leases a prefix or a temporary IP"
 	}

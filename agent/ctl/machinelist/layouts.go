@@ -8,6 +8,9 @@ import (
 	"strings"
 )
 
+// netshClient matches a row of "netsh dhcp server scope show clients": the IP, a dash and the mask.
+var netshClient = regexp.MustCompile(`(?m)^[\d.]+ +- *255\.[\d.]+ +-`)
+
 // misleadingLayouts are the layouts with lines that look like whole and current entries, and are not.
 var misleadingLayouts = []struct {
 	sign  *regexp.Regexp
@@ -17,6 +20,8 @@ var misleadingLayouts = []struct {
 	{regexp.MustCompile(`(?m)^ *\d+ +X[ A-Z]*$`), "disables an entry of several lines, and import reads only entries of one line"},
 	{regexp.MustCompile(`\bDHCP(DISCOVER|OFFER|REQUEST|NAK|DECLINE|RELEASE)\b`), "is from a DHCP server's log, which also has IPs that no machine has"},
 	{regexp.MustCompile(`(?m)^[\d.]+\s+01[[:xdigit:]]{2}(\.[[:xdigit:]]{4}){2}\.[[:xdigit:]]{2}\s`), "has a client ID in place of a MAC address"},
+	{netshClient, "is from netsh's list of clients, whose cells run into each other"},
+	{regexp.MustCompile(`(?m)^config host\b`), "begins an entry of several lines, and import reads only entries of one line"},
 	{keaRow, "is from Kea's lease file, whose header is needed to tell which leases have ended"},
 	{
 		// Only the position of an IP would say in which of these columns it stands.
@@ -46,7 +51,7 @@ var sources = []struct {
 	{regexp.MustCompile(`hardware\s+ethernet`), "dhcpd.conf", "Write each host on one line, with one fixed-address"},
 	{regexp.MustCompile(`(?m)^config host|^dhcp\.@host`), "OpenWrt's configuration", "Import the file /var/etc/dnsmasq.conf.* that OpenWrt makes of it"},
 	{
-		regexp.MustCompile(`Dhcp Server .* Scope |\bScopeId\b`), "the output of netsh or PowerShell",
+		regexp.MustCompile(`Dhcp Server .* Scope |\bScopeId\b|` + netshClient.String()), "the output of netsh or PowerShell",
 		"Pipe Get-DhcpServerv4Reservation or Get-DhcpServerv4Lease into Export-Csv, and import that file",
 	},
 	{regexp.MustCompile(`(?m)^ip dhcp pool |Client-ID/`), "a list of Cisco's DHCP server", `Import the output of "show ip arp"`},

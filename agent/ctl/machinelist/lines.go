@@ -24,29 +24,34 @@ var otherIPs = func() *regexp.Regexp {
 		label   = subject + `[-_]?(servers?|ip|addr|address|id)?\d?`
 		ip      = `(\d+(\.\d+){3}|[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:]*)(/\d+)?`
 	)
-	return regexp.MustCompile(`(?i)((\b|_)` + label + `[=>]|[^a-z]` + label + `["']?:|\b(next-server|option [a-z-]+|via|netmask|range6?|subnet6?) |<ip address=)` +
+	return regexp.MustCompile(`(?i)((\b|_)` + label + `[ \t]*[=>]|[^a-z]` + label + `["']?:|\b(next-server|option [\w.-]+|via|netmask|range6?|subnet6?) |<ip address=)` +
 		`([ \t,"'\[]*` + ip + `)+`)
 }()
 
-// labelledIPv4 matches an IPv4 address with its label. The first word of a line is no label, because it can be a name.
-var labelledIPv4 = regexp.MustCompile(`\S[ \t,;{\[]+["'<]*([[:alpha:]][\w-]*)["']?[=:>][ "'\[]*\d+(\.\d+){3}`)
+// libvirtNetwork matches a network of libvirt. Its machines are the elements <host>, and its other addresses are the bridge's.
+var libvirtNetwork = regexp.MustCompile(`(?m)^\s*<network[ >]`)
+
+// dnsmasqLease matches a line of dnsmasq.leases, which begins with the time of expiry.
+var dnsmasqLease = regexp.MustCompile(`^\d{10} [[:xdigit:]:]{17} [\d.]+ \S+ \S+$`)
 
 // line is a line of a file without a header.
 type line struct {
 	entry
-	// indent also counts the dashes that stand for empty cells.
-	indent int
+	// content lacks the comments, and the IPs that are known to be others'.
+	content string
+	indent  int
 	// isNested is true if the line is indented more than the file's first one, or stands between braces.
 	isNested bool
-	// keyword is its first word, and label that of its IPv4 address.
-	keyword, label string
+	// keyword is its first word, and labels are those of its IPs.
+	keyword string
+	labels  []string
 }
 
 func (l line) hasMAC() bool { return len(l.macs) > 0 }
 func (l line) hasIP() bool  { return len(l.addrs) > 0 || l.outside.IsValid() }
 
 // readLines reads a file without a header, such as the configuration of dnsmasq or the output of ip neigh.
-func readLines(text string, cidrs []netip.Prefix) ([]entry, error) {
+func readLines(text string, o Options) ([]entry, error) {
 	code := comment.ReplaceAllStringFunc(text, func(c string) string { return " " + strings.Repeat("\n", strings.Count(c, "\n")) })
 	if err := checkLayout(code); err != nil {
 		return nil, err
@@ -54,8 +59,12 @@ func readLines(text string, cidrs []netip.Prefix) ([]entry, error) {
 	var lines []line
 	var faults []string
 	originals, margin, braces := strings.Split(text, "\n"), -1, 0
+	header, isOfLibvirt := findLooseHeader(text), libvirtNetwork.MatchString(code)
 	for i, content := range strings.Split(code, "\n") {
-		l := line{entry: entry{Row: Row{Line: i + 1}}, indent: len(content) - len(strings.TrimLeft(content, " \t-"))}
+		if isOfLibvirt && !strings.Contains(originals[i], "<host ") {
+			continue
+		}
+		l := line{entry: entry{Row: Row{Line: i + 1}}, indent: len(content) - len(strings.TrimLeft(content, " \t"))}
 		content = otherIPs.ReplaceAllStringFunc(content, dropIPs)
 		words := splitWords(content)
 		if margin < 0 && len(words) > 0 {
@@ -63,16 +72,17 @@ func readLines(text string, cidrs []netip.Prefix) ([]entry, error) {
 		}
 		l.isNested = l.indent > margin || braces > 0
 		braces += strings.Count(content, "{") - strings.Count(content, "}")
-		l.read(words, cidrs)
-		if match := labelledIPv4.FindStringSubmatch(content); match != nil {
-			l.label = match[1]
+		l.read(content, o)
+		if err := l.readColumns(header, originals[i], o); err != nil {
+			return nil, err
 		}
 
 		hasAddress := l.hasMAC() || hasIP(words) || l.mistyped != ""
+		uncommented := splitWords(strings.ReplaceAll(originals[i], "#", " "))
 		switch {
 		case hasAddress:
-		case isMachine(splitWords(originals[i])): // A spreadsheet writes #N/A for a missing name.
-			l.fault = "its addresses are in a comment"
+		case isMachine(uncommented): // A spreadsheet writes #N/A for a missing name.
+			l.markCommentedOut("its addresses are in a comment", uncommented, o.CIDRs)
 		case len(lines) == 0 || fold(content) == "": // a title, a header or a rule
 			continue
 		default:
@@ -86,11 +96,11 @@ func readLines(text string, cidrs []netip.Prefix) ([]entry, error) {
 	if first, second, isSplit := findSplitEntry(lines); isSplit {
 		return nil, fmt.Errorf("the entries have several lines, such as the lines %d and %d, and import reads only entries of one line", first.Line, second.Line)
 	}
-	if err := checkLabels(lines); err != nil {
-		return nil, err
-	}
 	if len(faults) > 0 {
 		return nil, errors.New(strings.Join(faults, "\n"))
+	}
+	if err := checkPlaces(lines); err != nil {
+		return nil, err
 	}
 	entries := make([]entry, len(lines))
 	for i, l := range lines {
@@ -99,13 +109,47 @@ func readLines(text string, cidrs []netip.Prefix) ([]entry, error) {
 	return entries, nil
 }
 
-func (l *line) read(words []string, cidrs []netip.Prefix) {
-	l.keyword, l.macs, l.ended = cellAt(words, 0), findMACs(words), findEndInWords(words)
-	l.add(words, cidrs)
+func (l *line) read(content string, o Options) {
+	words := splitWords(content)
+	l.content, l.keyword, l.macs, l.labels = content, cellAt(words, 0), findMACs(words), findLabels(content)
+	l.add(words, o.CIDRs)
+	if i := slices.IndexFunc(l.labels, func(label string) bool { return !isLabelOfIP(label) }); i >= 0 && l.hasMAC() && len(l.addrs) > 0 {
+		l.fault = fmt.Sprintf(`its IP has the unknown label %.50q; if that IP is the machine's own, change the label to "ip"`, l.labels[i])
+	}
+	var mention string
+	l.ended, mention = findEndInLine(content)
+	l.isEndUnsure = true // Only a header says for certain what a word is about.
+	if mention != "" {
+		l.addDoubt(fmt.Sprintf("it has the word %q; delete the line if that is about the machine", mention))
+	}
+	if dnsmasqLease.MatchString(content) {
+		l.addDoubt(doubtExpiry(content, o.Now))
+	}
 	if !isLikeIPv4(l.mistyped) { // Names, times and MAC addresses have digits too.
 		l.mistyped = ""
 	}
 	l.ipText = l.mistyped
+}
+
+// readColumns reads what the original line has below the titles of the header.
+func (l *line) readColumns(h looseHeader, original string, o Options) error {
+	if !l.hasMAC() {
+		return nil
+	}
+	if hasIP(h.listWordsBelow(h.device, original)) {
+		return fmt.Errorf("%s has an IP in the column of a host or a server, and its cells are not separated by commas, semicolons or tabs", l.Row)
+	}
+	states := h.listWordsBelow(h.state, original)
+	if len(h.state) > 0 && len(states) == 0 { // The line is not aligned, so any word may be its state.
+		states = splitWords(l.content)
+	}
+	for _, word := range states {
+		l.ended = cmp.Or(l.ended, findEnd("state", fold(word)))
+	}
+	for _, word := range h.listWordsBelow(h.expiry, original) {
+		l.addDoubt(doubtExpiry(word, o.Now))
+	}
+	return nil
 }
 
 func dropIPs(text string) string {
@@ -113,24 +157,15 @@ func dropIPs(text string) string {
 	return " " + strings.Join(words, " ") + " "
 }
 
-// checkLabels returns an error if the IP of a machine has an unknown label, and that of another machine has not the same.
-func checkLabels(lines []line) error {
-	machines := slices.DeleteFunc(slices.Clone(lines), func(l line) bool { return !l.hasMAC() || !slices.ContainsFunc(l.addrs, netip.Addr.Is4) })
-	unknown := slices.IndexFunc(machines, func(l line) bool { return l.label != "" && !slices.Contains(ipTitles, fold(l.label)) })
-	if unknown < 0 {
-		return nil
-	}
-	odd := machines[unknown]
-	if other := slices.IndexFunc(machines, func(l line) bool { return l.label != odd.label }); other >= 0 {
-		return fmt.Errorf("the IP in %s has the label %.50q, unlike that in %s, so one of them may not be the machine's", odd.Row, odd.label, machines[other].Row)
-	}
-	return nil
+// continues reports whether l is indented, and adds an IP or a state to the line above.
+func (l line) continues(above line) bool {
+	return above.hasMAC() && l.indent > above.indent+1 && (!l.hasMAC() || slices.Equal(l.macs, above.macs)) && (l.hasIP() || l.ended != "")
 }
 
 // findSplitEntry returns two lines that belong to one entry. Reading the other lines of such a file would give only a
 // part of its machines.
 //
-// One sign is an indented line that adds an IP or a state to the line above. The other is a line with only a MAC address
+// One sign is a line that continues the line above. The other is a line with only a MAC address
 // next to one with only an IP. A flat list can have such a pair by chance. So there the pairs must be the majority, and a
 // line that begins like a whole entry is one.
 func findSplitEntry(lines []line) (first, second Row, isSplit bool) {
@@ -141,14 +176,15 @@ func findSplitEntry(lines []line) (first, second Row, isSplit bool) {
 	var half line
 	pairs, whole := 0, 0
 	for i, l := range lines {
-		if i > 0 && lines[i-1].hasMAC() && l.indent > lines[i-1].indent+1 && !l.hasMAC() && (l.hasIP() || l.ended != "") {
+		if i > 0 && l.continues(lines[i-1]) {
 			return lines[i-1].Row, l.Row, true
 		}
 		switch {
 		case l.hasMAC() && l.hasIP():
 			whole, half = whole+1, line{}
 		case l.hasMAC() && half.hasIP(), l.hasIP() && half.hasMAC():
-			if l.isNested || half.isNested {
+			areEntries := l.keyword == half.keyword && beginsEntry[l.keyword]
+			if (l.isNested || half.isNested) && !areEntries {
 				return half.Row, l.Row, true
 			}
 			if !beginsEntry[half.keyword] && !beginsEntry[l.keyword] {

@@ -69,10 +69,13 @@ type entry struct {
 	ips
 	// macText and ipText are its cells, to show why they have no address.
 	macText, ipText string
-	// fault says why the cells cannot be trusted, and doubt what else they have.
-	fault, doubt string
-	// ended says how the row is marked as ended or disabled, and ignored why else it stands for no machine.
+	// fault says why the cells cannot be trusted, and doubts what else they have.
+	fault  string
+	doubts []string
+	// ended is the word that marks the row as ended or disabled, and ignored says why else it stands for no machine.
 	ended, ignored string
+	// isEndUnsure is true if the machine may run in spite of that word.
+	isEndUnsure bool
 	// network is the name of its port group or VLAN.
 	network string
 	shape   shape
@@ -80,6 +83,22 @@ type entry struct {
 	lease *lease
 	// isNameGarbled is true if the name's cell has bytes that are no UTF-8.
 	isNameGarbled bool
+}
+
+func (e *entry) addDoubt(why string) {
+	if why != "" {
+		e.doubts = append(e.doubts, why)
+	}
+}
+
+// markCommentedOut gives the fault to a machine in a comment, unless the IPs among its words lie outside the CIDRs.
+func (e *entry) markCommentedOut(fault string, words []string, cidrs []netip.Prefix) {
+	var found ips
+	if len(found.add(words, cidrs)) == 0 && found.outside.IsValid() {
+		e.ignored = "it is a comment, and " + found.outside.String() + " is outside --cidr"
+		return
+	}
+	e.fault = fault
 }
 
 // Read reads a file. If it refuses the file, the list has no machines, but may have remarks that explain the error.
@@ -97,7 +116,7 @@ func Read(data []byte, o Options) (List, error) {
 	case o.NameColumn != "" || o.MACColumn != "" || len(o.IPColumns) > 0:
 		err = errors.New("the file has no header with the titles that the flags name, separated by commas, semicolons or tabs")
 	default:
-		entries, err = readLines(text, o.CIDRs)
+		entries, err = readLines(text, o)
 	}
 	if err != nil && !hasHeader {
 		err = adviseOnLayout(err, text)
@@ -128,8 +147,10 @@ func (l *List) setAside(entries []entry, o Options) (usable []entry) {
 		switch why := e.findFault(); {
 		case lacksIP && e.outside.IsValid():
 			l.Outside = append(l.Outside, Remark{e.Row, e.outside.String() + " is outside --cidr"})
+		case e.ended != "" && e.isEndUnsure && len(e.macs) > 0:
+			l.Skipped = append(l.Skipped, Remark{e.Row, describeMark(e.ended) + "; remove that mark if the machine still has this IP"})
 		case e.ignored != "" || e.ended != "":
-			l.Ignored = append(l.Ignored, Remark{e.Row, cmp.Or(e.ignored, e.ended)})
+			l.Ignored = append(l.Ignored, Remark{e.Row, cmp.Or(e.ignored, describeMark(e.ended))})
 		case lacksIP && e.mistyped == "" && isNetworkOutside[e.network]:
 			l.Outside = append(l.Outside, Remark{e.Row, fmt.Sprintf("it has no IP, and all IPs of its network %.50q are outside --cidr", e.network)})
 		case lacksIP && e.network != "" && len(o.CIDRs) > 0:
@@ -180,9 +201,7 @@ func (e entry) listDoubts(first entry) (doubts []string) {
 		doubts = append(doubts, fmt.Sprintf("it has several IPs, and the interface gets the first that fits its network, %s before %s; put the machine's own IP first",
 			findOfFamily(e.addrs, e.addrs[further]), e.addrs[further]))
 	}
-	if e.doubt != "" {
-		doubts = append(doubts, e.doubt)
-	}
+	doubts = append(doubts, e.doubts...)
 	if e.isNameGarbled {
 		doubts = append(doubts, "its name has bytes that are no UTF-8; to keep these letters, save the list as CSV in UTF-8")
 	}
@@ -251,7 +270,7 @@ func merge(entries []entry, o Options) ([]pool.MACReservation, error) {
 	}
 	if faults = append(faults, checkLimits(machines)...); len(faults) > 0 {
 		advice := "Correct or delete these rows"
-		if len(o.CIDRs) == 0 {
+		if len(o.CIDRs) == 0 && spansNetworks(entries) {
 			advice += ", or select one network with --cidr"
 		}
 		return nil, fmt.Errorf("%s\n%s", strings.Join(faults, "\n"), advice)
@@ -263,6 +282,21 @@ func merge(entries []entry, o Options) ([]pool.MACReservation, error) {
 		hosts[i] = m.MACReservation
 	}
 	return hosts, nil
+}
+
+// spansNetworks reports whether the IPs of one family lie in more than one subnet of the usual size.
+func spansNetworks(entries []entry) bool {
+	usualBits, last := map[pool.Family]int{pool.V4: 24, pool.V6: 64}, map[pool.Family]netip.Prefix{}
+	for _, e := range entries {
+		for _, addr := range e.addrs {
+			family := pool.FamilyOf(addr)
+			if subnet, isKnown := last[family]; isKnown && !subnet.Contains(addr) {
+				return true
+			}
+			last[family] = netip.PrefixFrom(addr, usualBits[family])
+		}
+	}
+	return false
 }
 
 func checkLimits(machines []*machine) (faults []string) {

@@ -28,6 +28,8 @@ var expand = strings.NewReplacer("M1", "00:50:56:aa:bb:01", "M2", "00:50:56:aa:b
 
 var lan = []netip.Prefix{netip.MustParsePrefix("192.168.10.0/24")}
 
+var today = Options{Now: time.Date(2027, 1, 15, 8, 0, 0, 0, time.UTC)}
+
 // describe returns the machines as "NAME MAC IP...", and then the lines of the remarks.
 func describe(l List) string {
 	var parts []string
@@ -114,12 +116,22 @@ var tables = []readCase{
 		name: "named columns", file: "Hostname,Gast,Karte,MAC,Old IP,New IP\nesx,db,M1,M3,@31,@55",
 		options: Options{NameColumn: "gast", MACColumn: "Karte", IPColumns: []string{"new ip"}}, want: "db M1 @55",
 	},
+	{
+		name: "words beside an IP", file: "MAC,IP\nM1,@31 (static)\nM2,formerly @32\nM3,@1 (gateway)\nM3,@33 old @34",
+		want: "M1 @31 / skipped 3 / skipped 4 / skipped 5 / doubtful 2",
+	},
+	{name: "a state that a running machine can have", file: "MAC,IP,State\nM1,@31,Active\nM2,@32,Backup\nM3,@33,Free", want: "M1 @31 / ignored 4 / skipped 3"},
+	{
+		name: "dates of expiry", options: today, want: "M1 @31 / M2 @32 / M3 @33 / doubtful 3",
+		file: "MAC,IP,Lease Expiration,Warranty expires\nM1,@31,1/3/2027 1:00 AM,2020-01-01\nM2,@32,12/30/2026 1:00 AM,\nM3,@33,2027-01-15,",
+	},
+	{name: "comments of two networks", file: "MAC,IP\nM1,@31\n#,M2,@32\n#,M3,10.0.0.3", options: Options{CIDRs: lan}, want: "M1 @31 / ignored 4 / skipped 3"},
 	{name: "several named columns", file: "MAC,IP 1,IP 2\nM1,@31,@55", options: Options{IPColumns: []string{"IP 2", "IP 1"}}, want: "M1 @55 @31 / doubtful 2"},
 }
 
 var lines = []readCase{
 	{
-		name: "dnsmasq", want: "M1 @31 fd00::31 / ignored 5 / skipped 4 / skipped 6",
+		name: "dnsmasq", want: "M1 @31 fd00::31 / skipped 4 / skipped 5 / skipped 6",
 		file: "# mac,ip\ndhcp-range=@200,@250\ndhcp-host=db,M1,@31,[fd00::31],24h # was @94\n#dhcp-host=M2,@32\ndhcp-host=M2,ignore\ndhcp-host=M2,M3,@33",
 	},
 	{name: "ip neigh", file: "@31 dev br0 lladdr M1 STALE\nfe80::1 dev br0 lladdr M1 STALE\n@32 dev br0 FAILED", want: "M1 @31 / skipped 2 / skipped 3"},
@@ -133,7 +145,7 @@ var lines = []readCase{
 		name: "dnsmasq with many halves", want: "M1 @31 / skipped 1 / skipped 2 / skipped 3 / skipped 4",
 		file: "dhcp-option=3,@1\ndhcp-host=M2,printer\ndhcp-host=laptop,@60\ndhcp-host=M3,set:red\ndhcp-host=M1,@31",
 	},
-	{name: "one unknown label", file: "db ansible_host=@31 mac=M1\nweb ansible_host=@32 mac=M2", want: "M1 @31 / M2 @32"},
+	{name: "Ansible", file: "db ansible_host=@31 mac=M1\nweb ansible_host=@32 mac=M2", want: "M1 @31 / M2 @32"},
 	{name: "dnsmasq.leases", file: "1700000000 M1 @31 db 01:M1\nduid 00:01:00:01:2c:5f:M3\n0 77 fd00::32 web 00:03:00:01:M2", want: "M1 @31 / ignored 2 / skipped 3"},
 	{name: "virsh", file: " Expiry Time   MAC address   Protocol   IP address\n-------------\n 2027-01-10 04:00:00   M1   ipv4   @31/24\n", want: "M1 @31"},
 	{name: "Windows' arp", file: "\nInterface: @5 --- 0xb\n  Internet Address   Physical Address   Type\n  @31   M1   dynamic", want: "M1 @31 / ignored 3 / skipped 2"},
@@ -144,25 +156,49 @@ var lines = []readCase{
 			"  host b { hardware ethernet M2; fixed-address @32; option routers @1; }\n}",
 	},
 	{
-		name: "a network of libvirt", want: "M1 @31 / ignored 3 / skipped 2 / skipped 6",
-		file: "<network>\n  <mac address='M3'/>\n  <ip address='@1' prefix='24'>\n    <host mac='M1' ip='@31'/>\n    <!--\n    <host mac='M2' ip='@32'/>\n    -->",
+		name: "a network of libvirt", want: "M1 @31 / skipped 7 / skipped 9 / skipped 10",
+		file: "<network>\n  <mac address='M3'/>\n  <ip address='@1' prefix='24'>\n    <range start='@100' end='@199'/>\n    <host mac='M1' ip='@31'/>\n" +
+			"    <!--\n    <host mac='M2' ip='@32'/>\n    -->\n    <host mac='M2' name='a'/>\n    <host name='b' ip='@33'/>",
 	},
 	{name: "other comments", file: "M1 @31 // was @30\n// M2 @32\n/*\nM2 @32\n*/\n; M2 @32\n! M2 @32\n;M3;@33", want: "M1 @31 / M3 @33 / skipped 2 / skipped 4 / skipped 6 / skipped 7"},
 	{
-		name: "RouterOS's terse export", want: "M1 @31 / ignored 2",
+		name: "RouterOS's terse export", want: "M1 @31 / skipped 2",
 		file: `/ip dhcp-server lease add address=@31 comment="#1, expired @9" disabled=no mac-address=M1` + "\n/ip dhcp-server lease add address=@32 disabled=yes mac-address=M2",
 	},
-	{name: "RouterOS's table", file: "Flags: X - DISABLED\nColumns: ADDRESS, MAC-ADDRESS, SERVER\n0   @31 M1 lan\n;;; was @9\n1 X @32 M2 lan", want: "M1 @31 / ignored 5"},
+	{name: "RouterOS's table", file: "Flags: X - DISABLED\nColumns: ADDRESS, MAC-ADDRESS, SERVER\n0   @31 M1 lan\n;;; was @9\n1 X @32 M2 lan", want: "M1 @31 / skipped 5"},
 	{
-		name: "an object on each line", want: "M1 @31 / ignored 3 / ignored 4 / skipped 2",
+		name: "an object on each line", want: "M1 @31 / skipped 2 / skipped 3 / skipped 4",
 		file: `{"mac":"M1","ip":"@31","dns":["@2","@3"],"disabled":false}` + "\n" + `{"mac":"M2","ip":null,"default_gateway":"@1"}` + "\n" +
 			`{"mac":"M3","ip":"@33","state":"free"}` + "\n{mac: M3, ip: @34, enabled: false}",
 	},
-	{name: "an element on each line", file: "<h><mac>M1</mac><ip>@31</ip><disabled>0</disabled></h>\n<h><mac>M2</mac><ip>@32</ip><disabled/></h>", want: "M1 @31 / ignored 2"},
+	{name: "an element on each line", file: "<h><mac>M1</mac><ip>@31</ip><disabled>0</disabled></h>\n<h><mac>M2</mac><ip>@32</ip><disabled/></h>", want: "M1 @31 / skipped 2"},
 	{
 		name: "IPs with other labels", want: "M1 @31 / skipped 2 / skipped 3 / skipped 4",
 		file: "hwaddr=M1,gw=@1,gw6=fd00::1,ip=@31/24\ngw4=@1,dns=@2,hwaddr=M2,ip=dhcp\n<mac>M2</mac><gateway>@1</gateway>\nhardware ethernet M3; next-server @2;",
 	},
+	{
+		name: "labels with spaces", want: "M1 @31 / skipped 2 / skipped 3",
+		file: `a = { mac = "M1", ip = "@31", gateway = "@1" }` + "\n" + `b = { mac = "M2", dns_servers = ["@2"] }` + "\nhardware ethernet M3; option acme.hub-address @4;",
+	},
+	{
+		name: "unknown labels", want: "M1 @31 / skipped 2 / skipped 3 / skipped 4",
+		file: "a=@31 M1\n- {mac: M2, hypervisor: @5}\nbmc=@6 mac=M2\nip=@33 mac=M3 bmc6=fd00::6",
+	},
+	{
+		name: "words about something else", want: "M1 @31 / M2 @32 / skipped 3 / skipped 4 / doubtful 1 / doubtful 2",
+		file: "ip=@31 mac=M1 swap=disabled\nb,M2,@32,expired warranty\nc,M3,@33,expired\nM3 @34 disabled",
+	},
+	{name: "dnsmasq's free order", file: "M1,@31\nM2,web,@32\ndhcp-host=a,M3,@33\ndhcp-host=M3,a,@33", want: "M1 @31 / M2 @32 / M3 @33"},
+	{name: "tabs that align", file: "a\tM1\t@31\nb\tM2\t\t@32", want: "M1 @31 / M2 @32"},
+	{name: "a further IP of virsh", file: " vnet0  M1  ipv4  @31/24\n -      -   ipv6  fd00::31/64", want: "M1 @31 / skipped 2"},
+	{name: "a column Host with names", file: "IP MAC Host\n@31 M1 db", want: "M1 @31"},
+	{
+		name: "aligned states and dates", options: today, want: "M1 @31 / M3 @33 / skipped 3 / skipped 5 / doubtful 4",
+		file: "IP            MAC               State  Expires    Name\n@31 M1 active 2027-02-01 backup\n@32 M2 free   2027-02-01 a\n" +
+			"@33 M3 active 2026-02-01 b\n@34 M2     offered",
+	},
+	{name: "expiry in dnsmasq.leases", options: today, file: "1900000000 M1 @31 a *\n1700000000 M2 @32 b *\n0 M3 @33 c *", want: "M1 @31 / M2 @32 / M3 @33 / doubtful 2"},
+	{name: "commented lines of two networks", file: "M1 @31\n#M2 @32\n#M3 10.0.0.3", options: Options{CIDRs: lan}, want: "M1 @31 / ignored 3 / skipped 2"},
 }
 
 const (
@@ -234,14 +270,22 @@ var refusals = []readCase{
 	{name: "wrapped lines", file: "/ip dhcp-server lease\nadd address=@31 mac-address=M1 \\\n    server=lan", want: "export terse"},
 	{name: "a flag above its entry", file: " 0   @31 M1\n 1 X ;;; old\n     @32 M2", want: "line 2 disables"},
 	{name: "a state below its entry", file: "- {mac: M1, ip: @31,\n     disabled: true}", want: "lines 1 and 2"},
-	{name: "an IP below its entry", file: " vnet0  M1  ipv4  @31/24\n -      -   ipv6  fd00::31/64", want: "lines 1 and 2"},
-	{name: "another label", file: "- {mac: M1, ip: @31}\n- {mac: M2, hypervisor: @5}", want: `line 2 has the label "hypervisor"`},
+	{name: "an IP below its entry", file: "- mac: M1\n  ip: @31", want: "lines 1 and 2"},
+	{name: "an unknown label on every line", file: "a mac=M1 ilo_address=@31\nb mac=M2 ilo_address=@32", want: "no row"},
+	{name: "an IP in another column", file: "a;M1;@31;\nb;M2;;@1", want: "line 2 stands in another place"},
+	{name: "an IP behind a missing one", file: "M1,@31,\nM2,DHCP,@1", want: "line 2 stands in another place"},
+	{name: "an IP in a sentence", file: "a,M1,@31\nb,M2,formerly @32", want: "line 2 stands in another place"},
+	{name: "an IP behind words", file: "a M1 @31\nb M2 uses gateway @1", want: "line 2 stands in another place"},
+	{name: "an aligned column of hosts", file: "Name VMHost       MacAddress\nbüro @5 M1", want: "line 2 has an IP in the column of a host"},
+	{name: "a column of hosts between bars", file: "MAC|IP|Host\nM1|@31|\nM2||@5", want: "line 3 has an IP in the column of a host"},
+	{name: "netsh's clients", file: "@31 - 255.255.255.0 - M1 - INACTIVE\n@32 - 255.255.255.0 -M2 - NEVER EXPIRES", want: "Export-Csv"},
+	{name: "two types of Infoblox", file: "header-a,ip_address,mac_address\nheader-b,mac_address,ip_address\nb,M1,@31\na,@32,M2", want: "line 4: this export of Infoblox"},
 	{name: "an entry that repeats its IP", file: " 1 X address=@31 mac-address=M1\n     status=bound active-address=@31 active-mac-address=M1", want: "export terse"},
 	{name: "YAML", file: "hosts:\n  - {mac: M1, ip: @31}\n  - mac: M2\n    ip: @32", want: "YAML"},
 	{name: "JSON", file: "[\n {\n  \"mac\": \"M1\",\n  \"ip\": \"@31\"\n }\n]", want: "JSON"},
 	{name: "JSON in one line", file: `[{"mac":"M1","ip":"@31"},{"mac":"M2","ip":"@32"}]`, want: "JSON"},
 	{name: "pfSense", file: "<staticmap>\n\t<mac>M1</mac>\n\t<ipaddr>@31</ipaddr>\n</staticmap>", want: "XML"},
-	{name: "OpenWrt", file: "config host\n\toption mac 'M1'\n\toption ip '@31'", want: "OpenWrt"},
+	{name: "OpenWrt", file: "config host\n\toption mac 'M1'\n\toption ip '@31'", want: "line 1 begins an entry of several lines"},
 	{name: "a list of PowerShell", file: "IPAddress : @31\nClientId  : M1\n\nIPAddress : @32\nClientId  : M2\nNote : M3 has @33", want: "lines 1 and 2"},
 	{name: "netsh", file: "Dhcp Server dc Scope @0 Add reservedip @31 005056aabb01", want: "Export-Csv"},
 	{name: "Cisco's bindings", file: "IP address  Client-ID/\n@31  0050.56aa.bb01  Infinite\n@32  0100.5056.aabb.02  Infinite", want: "show ip arp"},
@@ -267,11 +311,20 @@ func TestReadRefuses(t *testing.T) {
 	}
 }
 
-func TestReadAdvisesAFlagOnlyIfItIsMissing(t *testing.T) {
-	for _, cidrs := range [][]netip.Prefix{nil, lan} {
-		_, err := Read([]byte(expand("M1 @31\nM2 @31")), Options{CIDRs: cidrs})
-		if err == nil || strings.Contains(err.Error(), "--cidr") != (cidrs == nil) {
-			t.Errorf("with %v: got %v", cidrs, err)
+func TestReadAdvisesAFlagOnlyIfItCanHelp(t *testing.T) {
+	const oneNetwork, twoNetworks = "M1 @31\nM2 @31", "M1 @31\nM2 @31\nM3 10.0.0.3"
+	for _, tt := range []struct {
+		file  string
+		cidrs []netip.Prefix
+		want  bool
+	}{
+		{twoNetworks, nil, true},
+		{twoNetworks, []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}, false},
+		{oneNetwork, nil, false},
+	} {
+		_, err := Read([]byte(expand(tt.file)), Options{CIDRs: tt.cidrs})
+		if err == nil || strings.Contains(err.Error(), "--cidr") != tt.want {
+			t.Errorf("%q with %v: got %v", tt.file, tt.cidrs, err)
 		}
 	}
 }

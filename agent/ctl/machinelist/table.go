@@ -192,11 +192,17 @@ func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
 		e.isNameGarbled = !utf8.ValidString(name)
 	}
 	if isCommentedOut(cellAt(cells, 0)) {
-		e.fault = "it begins with #, and so is a comment"
-		if !isMachine(splitWords(strings.Join(cells, " "))) {
+		if words := splitWords(strings.Join(cells, " ")); isMachine(words) {
+			e.markCommentedOut("it begins with #, and so is a comment", words, o.CIDRs)
+		} else {
 			e.ignored = "it is a comment"
 		}
 		return e, nil
+	}
+	if kind, isOfInfoblox := strings.CutPrefix(strings.ToLower(s.titles[0]), "header-"); isOfInfoblox &&
+		fold(kind) != fold(cells[0]) && isMachine(splitWords(strings.Join(cells, " "))) {
+		return entry{}, fmt.Errorf("this export of Infoblox has a record of the type %.50q below the header for %.50q; move each header directly above its records",
+			cells[0], kind)
 	}
 	if len(cells) > len(s.titles) && slices.ContainsFunc(cells[len(s.titles):], func(cell string) bool { return !isBlank(cell) }) {
 		e.fault = faultMoreCells
@@ -209,12 +215,16 @@ func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
 	for _, column := range s.state {
 		e.ended = cmp.Or(e.ended, findEnd(s.folded[column], fold(cellAt(cells, column))))
 	}
+	e.isEndUnsure = slices.Contains(unsureStates, e.ended)
+	for _, column := range s.expiry {
+		e.addDoubt(doubtExpiry(cellAt(cells, column), o.Now))
+	}
 	if s.isOfKea() {
 		s.readLease(&e, cells, o.Now)
 	}
 	for _, column := range s.otherMAC {
 		if macs := findMACs(splitWords(cellAt(cells, column))); len(macs) > 0 && !slices.Equal(macs, e.macs) {
-			e.doubt = fmt.Sprintf("the column %s has another MAC address, which is not read; give each interface its own row", s.listTitles([]int{column}))
+			e.addDoubt(fmt.Sprintf("the column %s has another MAC address, which is not read; give each interface its own row", s.listTitles([]int{column})))
 		}
 	}
 	for _, column := range slices.Concat(s.ip, s.unsureIP) {
@@ -227,11 +237,27 @@ func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
 			return entry{}, fmt.Errorf("the column %s has %.50s instead of IPs; in PowerShell, join the list with -join ' ' before Export-Csv",
 				s.listTitles([]int{column}), cell)
 		}
-		for _, addr := range found.add(splitWords(cell), o.CIDRs) {
+		addrs := found.add(splitWords(cell), o.CIDRs)
+		for _, addr := range addrs {
 			s.used[pool.FamilyOf(addr)][column] = true
+		}
+		if isSure && len(addrs) > 0 {
+			e.weighProse(cell)
 		}
 	}
 	return e, nil
+}
+
+// weighProse notes the words beside the IPs of a cell. Those before an IP may deny it, as in "was 192.168.10.33".
+func (e *entry) weighProse(cell string) {
+	words := splitWords(cell)
+	switch first := slices.IndexFunc(words, isProse); {
+	case first < 0:
+	case hasIP(words[first:]) || mentionsOther.MatchString(fold(cell)):
+		e.fault = fmt.Sprintf("%.50q may not be the machine's IP; leave only its own IP in that cell", cell)
+	default:
+		e.addDoubt(fmt.Sprintf("%.50q has words beside the IP; check that the IP is the machine's own", cell))
+	}
 }
 
 // listUsedTitles returns the titles of the columns that the addresses come from, or an error if those are ambiguous.

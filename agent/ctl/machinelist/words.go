@@ -32,6 +32,16 @@ func ParseMAC(word string) (string, error) {
 	return pool.ParseMAC(word)
 }
 
+func isMAC(word string) bool {
+	_, err := ParseMAC(word)
+	return err == nil
+}
+
+// isProse is true for a word with letters and without digits, which is neither an address nor a mistyped one.
+func isProse(word string) bool {
+	return strings.ContainsFunc(word, unicode.IsLetter) && !strings.ContainsFunc(word, unicode.IsDigit) && !hasIP([]string{word})
+}
+
 // findMACs returns the different MAC addresses among the words.
 func findMACs(words []string) (macs []string) {
 	for _, word := range words {

@@ -49,12 +49,14 @@ commas, semicolons or tabs, in UTF-8, or in UTF-16 with a byte order mark. impor
 finds the columns by their titles, such as "MAC address" and "IP address".
 
 In a file without a header, such as the configuration of dnsmasq or the output of
-"ip neigh", each line needs one MAC address and at most one IPv4 address. A file
-with entries of several lines, such as dhcpd.leases, is refused, and the error says
-what to import instead.
+"ip neigh", each line needs one MAC address and at most one IPv4 address. That IP
+needs a usual label, such as ip=, or none and the same place as in the other lines.
+A file with entries of several lines, such as dhcpd.leases, is refused, and the
+error says what to import instead.
 
 Rows that are commented out, or marked as disabled or expired, are skipped. In a
 lease file of Kea, the last row of each IP counts, unless that lease has ended.
+Other leases whose date of expiry has passed are read, with a warning.
 
 Rows with the same MAC address are merged, and IPv4 addresses come first. Prefix
 lengths, masks and link-local IPs are dropped. Each row that is skipped or doubtful
