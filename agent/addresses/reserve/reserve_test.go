@@ -62,6 +62,14 @@ func wantText(t *testing.T, what string, got any, want string) {
 	}
 }
 
+func ofCluster(cidrs ...string) pool.Reservation {
+	r := pool.Reservation{Name: "allod-cluster-addresses"}
+	for _, cidr := range cidrs {
+		r.CIDRs = append(r.CIDRs, netip.MustParsePrefix(cidr))
+	}
+	return r
+}
+
 func TestSyncFollowsTheCluster(t *testing.T) {
 	s := storeWith(t, poolOf("lan", "192.0.2.0/24", pool.Never), poolOf("pods", "10.64.0.0/16", pool.Always), poolOf("v6", "fd00:64::/112", pool.Always))
 	foreign := pool.Reservation{Name: clusterName + "-mine", CIDRs: []netip.Prefix{netip.MustParsePrefix("10.64.9.0/24")}}
@@ -77,7 +85,7 @@ func TestSyncFollowsTheCluster(t *testing.T) {
 	wantText(t, "left out of blackholes", ServiceRanges(stored), "[10.64.200.0/24 of the Services]")
 
 	must(t, Sync(t.Context(), s, always(occupying("192.0.2.10/32"))))
-	wantText(t, "after the nodes have changed", storedIn(t, s), fmt.Sprint("[{allod-cluster-addresses [192.0.2.10/32]  []} ", foreign, "]"))
+	wantText(t, "after the nodes have changed", storedIn(t, s), fmt.Sprint([]pool.Reservation{ofCluster("192.0.2.10/32"), foreign}))
 
 	must(t, Sync(t.Context(), s, always(nil)))
 	wantText(t, "without an overlap", storedIn(t, s), fmt.Sprint("[", foreign, "]"))
@@ -118,7 +126,7 @@ func TestPoolIsActivatedAfterTheReservation(t *testing.T) {
 
 	_, err = BeforeActivation(s, always(occupying("192.0.2.9/32"))).PoolStatus(t.Context(), lan)
 	must(t, err)
-	wantText(t, "reserved at the activation", atActivation, "[{allod-cluster-addresses [192.0.2.9/32 198.51.100.1/32]  []}]")
+	wantText(t, "reserved at the activation", atActivation, fmt.Sprint([]pool.Reservation{ofCluster("192.0.2.9/32", "198.51.100.1/32")}))
 }
 
 func TestWiderCIDRIsReservedBeforeItTakesEffect(t *testing.T) {

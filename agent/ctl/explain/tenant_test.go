@@ -125,7 +125,7 @@ func TestTenantLearnsWhyItsPodWaits(t *testing.T) {
 	expectWords(t, s, "pod/new", "has no IP address: Multus finds no network typo")
 }
 
-func TestAForbiddenIPAMClaimIsNoFault(t *testing.T) {
+func TestAForbiddenIPAMClaimStopsNoPod(t *testing.T) {
 	s := newLANStage(t)
 	s.putOwner("pod", `k8s.v1.cni.cncf.io/networks: '[{"name": "lan", "interface": "net1", "ipam-claim-reference": "c"}]'`, false)
 	s.Refuse("ipamclaims")
