@@ -23,21 +23,24 @@ func TestOtherHoldersOfReservedIPs(t *testing.T) {
 		return `{networks: [{name: b, multus: {}}], domain: {devices: {interfaces: [{name: a}, {name: b, macAddress: "` + mac + `"}]}}}`
 	}
 	const kubevirt = "apiVersion: kubevirt.io/v1, metadata: {namespace: shop, name: app}, "
+	const deleting = `apiVersion: kubevirt.io/v1, metadata: {namespace: shop, name: app, deletionTimestamp: "2027-01-01T00:00:00Z"}, `
 	for name, tt := range map[string]struct {
 		record, object string
 		want           audit.Severity
 		says           string
 	}{
-		"its pod":                {record: ofPod, object: pod("02-00-00-00-00-0A")},
-		"its stopped VM":         {record: ofVM, object: kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(own) + "}}"},
-		"its instance":           {record: ofVM, object: kubevirt + "kind: VirtualMachineInstance, spec: " + guest(own)},
-		"a pod that is deleted":  {record: ofPod},
-		"another pod":            {ofPod, pod(other), audit.SeverityProblem, other},
-		"a pod without one":      {ofPod, pod(""), audit.SeverityProblem, "shop/app"},
-		"another VM":             {ofVM, kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(other) + "}}", audit.SeverityProblem, other},
-		"an unplugged interface": {ofVM, kubevirt + "kind: VirtualMachine", audit.SeverityNotice, "shop/app"},
-		"a deleted VM":           {ofVM, "", audit.SeverityNotice, "shop/app"},
-		"a tunnel":               {"type=vxlanTunnelAddress node=n0", "", audit.SeverityProblem, "n0"},
+		"its pod":                    {record: ofPod, object: pod("02-00-00-00-00-0A")},
+		"its stopped VM":             {record: ofVM, object: kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(own) + "}}"},
+		"its instance":               {record: ofVM, object: kubevirt + "kind: VirtualMachineInstance, spec: " + guest(own)},
+		"a pod that is deleted":      {record: ofPod},
+		"another pod":                {ofPod, pod(other), audit.SeverityProblem, other},
+		"a pod without one":          {ofPod, pod(""), audit.SeverityProblem, "shop/app"},
+		"another VM":                 {ofVM, kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(other) + "}}", audit.SeverityProblem, other},
+		"an unplugged interface":     {ofVM, kubevirt + "kind: VirtualMachine", audit.SeverityNotice, "shop/app"},
+		"a deleted VM":               {ofVM, "", audit.SeverityNotice, "shop/app"},
+		"a VM that is being deleted": {ofVM, deleting + "kind: VirtualMachine, spec: {template: {spec: " + guest(other) + "}}", audit.SeverityNotice, "shop/app"},
+		"such an instance":           {ofVM, deleting + "kind: VirtualMachineInstance, spec: " + guest(other), audit.SeverityNotice, "shop/app"},
+		"a tunnel":                   {"type=vxlanTunnelAddress node=n0", "", audit.SeverityProblem, "n0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server, _ := clustertest.NewHealthyCluster(t, 1)

@@ -120,7 +120,7 @@ func (c *Cluster) listInterfaces(ctx context.Context, list ownerList) (map[strin
 	}
 	vms, err := c.ListVMs(ctx, list.namespace)
 	for name, vm := range vms {
-		has := interfaces{exists: true}
+		has := interfaces{exists: !vm.IsDeleting}
 		for _, spec := range []guest.Spec{vm.Template.Spec, vm.InstanceSpec} {
 			has.links = append(has.links, spec.ListLinks(func(guest.Interface) bool { return true })...)
 			for _, i := range spec.Domain.Devices.Interfaces {

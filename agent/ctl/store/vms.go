@@ -29,6 +29,8 @@ type VM struct {
 		Phase      string
 		Interfaces []struct{ Name, MAC string }
 	}
+	// IsDeleting says that the VirtualMachine is being deleted, or the instance if it has no VirtualMachine.
+	IsDeleting bool
 }
 
 // ListVMs returns the VMs of a namespace, or of all for "".
@@ -44,7 +46,7 @@ func (c *Cluster) ListVMs(ctx context.Context, namespace string) (map[types.Name
 		return kubewatch.AdvisedIn(resource.Group, err, "the verb list on "+resource.Resource)
 	}
 	err := list(ownerlookup.VMResource, func(vm *VM, o *unstructured.Unstructured) {
-		vm.UID = string(o.GetUID())
+		vm.UID, vm.IsDeleting = string(o.GetUID()), o.GetDeletionTimestamp() != nil
 		decodeField(o, &vm.Template, "spec", "template")
 	})
 	if err != nil {
@@ -52,6 +54,9 @@ func (c *Cluster) ListVMs(ctx context.Context, namespace string) (map[types.Name
 	}
 	err = list(ownerlookup.VMIResource, func(vm *VM, o *unstructured.Unstructured) {
 		vm.InstanceUID = string(o.GetUID())
+		if vm.UID == "" {
+			vm.IsDeleting = o.GetDeletionTimestamp() != nil
+		}
 		decodeField(o, &vm.InstanceSpec, "spec")
 		decodeField(o, &vm.InstanceStatus, "status")
 	})
