@@ -30,10 +30,10 @@ patches:
     - { op: add, path: /spec/template/spec/containers/0/env/-, value: { name: ALLOD_WITHOUT_POD_NETWORK, value: "true" } }
 - target: { kind: ClusterRole, name: allod-agent }
   patch: |-
-    - { op: test, path: /rules/12/resources/0, value: servicecidrs }
-    - { op: remove, path: /rules/12 }
-    - { op: test, path: /rules/11/resources/0, value: tunnelendpoints }
+    - { op: test, path: /rules/11/resources/0, value: servicecidrs }
     - { op: remove, path: /rules/11 }
+    - { op: test, path: /rules/10/resources/0, value: tunnelendpoints }
+    - { op: remove, path: /rules/10 }
 - target: { kind: ClusterRole, name: allod-gc }
   patch: |-
     - { op: test, path: /rules/19/resources/0, value: nodes/status }

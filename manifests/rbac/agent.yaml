@@ -31,9 +31,6 @@ rules:
   resources: [virtualmachineinstances]
   verbs: [get, list, watch]
 - apiGroups: [kubevirt.io]
-  resources: [virtualmachines]                        # to pass the reserved IP of a deleted VM to its successor
-  verbs: [get]
-- apiGroups: [kubevirt.io]
   resources: [kubevirts]                              # the types of binding plugins
   verbs: [list]
 - apiGroups: [k8s.cni.cncf.io]
@@ -63,6 +60,9 @@ rules:
 - apiGroups: [k8s.cni.cncf.io]
   resources: [network-attachment-definitions]         # list: the previous release finds LAN pools with it, during a rolling upgrade
   verbs: [get, list]
+- apiGroups: [kubevirt.io]
+  resources: [virtualmachines]                        # to pass the reserved IP of a deleted VM to its successor
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
