@@ -28,7 +28,7 @@ func readReservationFindings(ctx context.Context, c *store.Cluster, s snapshot.S
 		f.Subject = problem.About("reservation", holder.Reservation)
 		f.Object, f.AddressSpace, f.What = f.Subject.String(), holder.AddressSpace, holder.What
 		if holder.IsUnsure {
-			f.Severity, f.Why = audit.SeverityNotice, "a VM or pod with this MAC address has to wait until that owner gives the IP up. It takes the IP of a deleted VM at once"
+			f.Severity, f.Why = audit.SeverityNotice, "a VM or pod with this MAC address has to wait until that owner gives the IP up. It need not wait for the grace period of a deleted VM"
 		}
 		found = append(found, f)
 	}

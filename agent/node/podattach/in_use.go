@@ -131,6 +131,8 @@ func (c contest) explain(err error) error {
 		return problem.Wrap(fmt.Errorf("%w; this interface gets it if that VM is deleted, which is unknown: %w", err, c.errVM), problem.AddressInUse, addr)
 	case isKept && c.isSuccessor():
 		return advise(problem.AddressKept, addr, "that VM is being deleted, and this interface gets the IP once the VM is gone")
+	case isKept && c.hasReservation && c.vm == owner.Waiting && c.record.Keeper().IsClaim():
+		return advise(problem.AddressKept, addr, fmt.Sprintf("IPAMClaim %s/%s keeps it; delete that claim if its VM is deleted, and this interface gets the IP", o.Namespace, c.record.Keeper().Name()))
 	case isKept && c.vm == owner.Absent:
 		return problem.Wrap(problem.Errorf(`%w; that VM is deleted, and its IP is released after the grace period; `+
 			`to get it now, reserve it for the MAC address of this interface, or run "%s"`, err, problem.OwnCommand("release %s", addr)), problem.AddressKept, addr)

@@ -34,6 +34,7 @@ type succession struct {
 	errVM      error
 	afterRead  func()
 	hasSandbox bool
+	claim      block.Keeper
 	reservedTo string
 	pod        kube.Meta
 }
@@ -61,6 +62,7 @@ func (s *succession) newAttacher(t *testing.T) Attacher {
 	a := newAttacher(t, s.pod, hosts...)
 	s.oneCluster, a.Pods.Live = a.Pods.Live.(*oneCluster), s
 	o := oldVM
+	o.Keeper = s.claim
 	if s.hasSandbox {
 		o.Pod, o.PodUID, o.ContainerID, o.Node = "launcher", "old", "old", "n2"
 	}
@@ -110,7 +112,7 @@ func TestAddressStaysWithItsVM(t *testing.T) {
 		waitsFor string
 	}{
 		"it is stopped":              {func(s *succession) { s.vm = owner.Present }, "release --force", ""},
-		"its IPAMClaim exists":       {func(s *succession) { s.vm = owner.Waiting }, "release --force", ""},
+		"its IPAMClaim exists":       {func(s *succession) { s.vm, s.claim = owner.Waiting, block.ClaimKind+"/disk" }, "IPAMClaim legacy/disk keeps it", ""},
 		"it cannot be read":          {func(s *succession) { s.vm, s.errVM = owner.Unknown, errors.New("no permission") }, "no permission", ""},
 		"it is being deleted":        {func(s *succession) { s.vm = owner.Terminating }, "being deleted", "the VM"},
 		"its launcher had no DEL":    {func(s *succession) { s.hasSandbox = true }, "crictl stopp", "launcher"},
