@@ -10,7 +10,6 @@ import (
 
 	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/cni/serve"
-	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -50,7 +49,6 @@ func DescribeDNS(policy corev1.DNSPolicy, config *corev1.PodDNSConfig) (d DNS) {
 // HasOnlyLAN reports whether a guest gets an IP of a LAN by DHCP, and has no interface that leads through its node to the
 // cluster's Services. It takes the launcher's first interface for the pod network, unless that has an IP of a LAN.
 func HasOnlyLAN(launcher nextstart.Pod, interfaces []nextstart.Interface) bool {
-	lans := pool.FindLANs(launcher.Records.AllPools())
 	_, hasPodNetwork := launcher.VMI.InterfaceNames[vmipam.FirstInterface]
 	hasLease := false
 	for _, i := range interfaces {
@@ -59,7 +57,7 @@ func HasOnlyLAN(launcher nextstart.Pod, interfaces []nextstart.Interface) bool {
 			continue
 		}
 		for _, at := range i.Places {
-			if !lans.Has(at.Pool) || serve.RoutingOf(i.Request.Sent).ByNode {
+			if !at.Pool.Spec.CanBeLAN() || serve.RoutingOf(i.Request.Sent).ByNode {
 				return false
 			}
 			hasLease = hasLease || (at.Addr.Is4() && slices.Contains(launcher.VMI.BridgedLinks, link))

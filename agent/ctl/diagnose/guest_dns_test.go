@@ -37,6 +37,10 @@ func TestGuestWithTheClustersDNSServer(t *testing.T) {
 			s.PutLANGuest(clustertest.LANGuest{Name: "db", Addrs: []string{"10.1.0.100"}, HasPodNetwork: true})
 		}, ""},
 		"the node is its gateway": {func(s lanSite) { s.PutBridge("lan", `"isGateway":true,"ipam":{"type":"allod","ipv4Pools":["lan"]}`) }, ""},
+		"no pool is made for the pod network": {func(s lanSite) {
+			s.PutPool("v4", func(spec *pool.Spec) { *spec = pool.Spec{CIDR: spec.CIDR, BlockSize: 28} })
+			s.PutPool("lan", func(spec *pool.Spec) { *spec = pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/24"), BlockSize: 28} })
+		}, noted},
 		"the pool is routed": {func(s lanSite) {
 			s.PutPool("lan", func(spec *pool.Spec) { spec.CIDR = netip.MustParsePrefix("10.1.0.0/24") })
 		}, ""},

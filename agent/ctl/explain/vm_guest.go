@@ -103,7 +103,7 @@ func (k requestCase) explainGuestSettings(e *VMExplanation, interfaces []nextsta
 			isOfInterface := slices.ContainsFunc(i.Places, func(at snapshot.Place) bool { return isRowOf(a.HolderRow, at) })
 			named := slices.Concat(i.Request.Sent.Routers, i.Request.DefaultRouters, []netip.Addr{a.PoolGateway})
 			if isOfInterface && i.WhyUnknown == "" && a.Gateway.IsValid() && a.PoolGateway.IsValid() && !slices.Contains(named, a.Gateway) {
-				e.Findings.add(fmt.Sprintf("interface %s has got the gateway %s, but pool %s has %s", a.InterfaceName, a.Gateway, a.Pool, a.PoolGateway),
+				e.Findings.add(fmt.Sprintf("interface %s has got the gateway %s%s, but pool %s has %s", a.InterfaceName, a.Gateway, e.qualifyOffer(), a.Pool, a.PoolGateway),
 					"If the router has changed, restart the VM. A migration does not tell the guest.")
 			}
 		}
