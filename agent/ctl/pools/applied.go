@@ -102,7 +102,7 @@ func noteChangedGateways(done []Applied, was map[string]pool.Pool, pools []pool.
 		old, existed := was[p.Name]
 		isGatewayReplaced := existed && old.HasGateway() && old.Written().Gateway != p.Written().Gateway
 		if a != nil && isGatewayReplaced {
-			a.Notes = append(a.Notes, problem.Textf("changes its gateway. Running pods keep the old one until they restart. Only if your network uses the bridge plugin (not ptp or macvlan): "+
+			a.Notes = append(a.Notes, problem.Textf("changes its gateway. Running pods and VMs keep the old one until they restart. Only if your network uses the bridge plugin with isGateway: "+
 				"the bridge keeps the old gateway's address (%s), %s", v1alpha1.FromPool(old).Spec.Gateway, RenewBridgeAdvice))
 		}
 	}

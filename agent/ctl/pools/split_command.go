@@ -157,7 +157,7 @@ func reportSplit(out, errOut io.Writer, program problem.Program, r ipam.SplitReq
 	}
 	fmt.Fprintf(errOut, "note: where annotations of pods and namespaces, or ipv4Pools and ipv6Pools of networks, name pool %s or its CIDR, name the new pools\n", r.Pool)
 	if slices.ContainsFunc(got.Parts, func(p pool.Pool) bool { return p.HasGateway() && !p.Spec.NodeSubnets }) { // a block does not change
-		fmt.Fprintf(errOut, "note: a bridge keeps the address and the prefix length that it has from pool %s, %s\n", r.Pool, RenewBridgeAdvice)
+		fmt.Fprintf(errOut, "note: with isGateway, a bridge keeps the address and the prefix length that it has from pool %s, %s\n", r.Pool, RenewBridgeAdvice)
 	}
 	return nil
 }
