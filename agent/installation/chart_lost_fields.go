@@ -103,7 +103,7 @@ func checkNothingIsLost(stored *unstructured.Unstructured, wanted chartObject) e
 		}
 	}
 	if features == nil {
-		return cmp.Or(checkLimitsStay(stored, wanted), checkStaysOffPodNetwork(stored, wanted.Unstructured))
+		return cmp.Or(checkLimitsStay(stored, wanted), checkSelectorsStay(stored, wanted), checkStaysOffPodNetwork(stored, wanted.Unstructured))
 	}
 	return fmt.Errorf("pool %s would lose what the values no longer give it (%s): restore the value that has gone, or add --set %s; only if you want that loss, add --set %s; %w",
 		wanted.GetName(), strings.Join(features, ", "), strings.Join(keep, ","), strings.Join(drop, ","), errPoolRefused)

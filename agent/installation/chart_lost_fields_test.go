@@ -79,6 +79,12 @@ func TestValuesThatOpenALANPool(t *testing.T) {
 		"it has lost its uses":                     {"allowedUses: [LoadBalancer]", "", "", true},
 		"its uses would add it to the pod network": {"allowedUses: [LoadBalancer]", "allowedUses: [Workload], podNetwork: true", "podNetwork", true},
 		"it has lost the usual uses":               {"allowedUses: [Workload, Tunnel]", "", "", false},
+		"it has lost its selector":                 {"namespaceSelector: a", "", "", true},
+		"its selector is lifted":                   {"namespaceSelector: a", "namespaceSelector: ''", "", false},
+		"a range has lost its selector":            {"ranges: [{addresses: [10.0.0.8/29], namespaceSelector: a}]", ranges, "", true},
+		"a range has grown, and lost it":           {"ranges: [{name: a, addresses: [10.0.0.8], podSelector: a}]", "ranges: [{name: a, addresses: [10.0.0.8/29]}]", "", true},
+		"a range's selector is lifted":             {"ranges: [{addresses: [10.0.0.8], podSelector: a}]", "ranges: [{addresses: [10.0.0.8], podSelector: ''}]", "", false},
+		"a range with a selector has gone":         {"ranges: [{addresses: [10.0.0.8/29]}, {addresses: [10.0.0.1], podSelector: a}]", ranges, "", false},
 		"it has other ranges":                      {ranges, "ranges: [{addresses: [10.0.0.16/29]}]", "", false},
 	} {
 		read := func(spec, inherited string) *unstructured.Unstructured {

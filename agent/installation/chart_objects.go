@@ -65,6 +65,9 @@ func objectsCommand(version string) *cobra.Command {
 				if err := checkPools(ctx, client, services, objects, cmd.OutOrStdout()); err != nil {
 					return err
 				}
+				if err := checkReservations(ctx, client, objects); err != nil {
+					return err
+				}
 				return applyChartObjects(ctx, client, objects, cmd.OutOrStdout())
 			}
 			if !isBeforeUpgrade {

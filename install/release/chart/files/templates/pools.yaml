@@ -41,7 +41,7 @@ rules:
   resources: [ipamconfigurations, ippools, ipreservations]
   verbs: [create, patch]
 - apiGroups: [ipam.allod.io]
-  resources: [ippools]
+  resources: [ippools, ipreservations]
   verbs: [list]
 - apiGroups: [""]
   resources: [nodes]
