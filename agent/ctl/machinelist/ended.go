@@ -16,8 +16,8 @@ import (
 var (
 	stateTitles = []string{"state", "status", "addressstate", "leasestate", "leasestatus", "leasetype", "bindingstate"}
 	// endedWords can also be keys. The states could be names, and count only as the value of a state.
-	endedWords  = []string{"expired", "released", "declined", "abandoned", "disabled", "ignore"}
-	endedStates = []string{"free", "offered", "deleted", "expiredreclaimed"}
+	endedWords  = []string{"expired", "released", "declined", "abandoned", "disabled", "deleted", "ignore"}
+	endedStates = []string{"free", "offered", "expiredreclaimed"}
 	// unsureStates can also describe a machine that runs.
 	unsureStates = []string{"conflict", "deprecated", "backup", "release"}
 	switches     = []string{"enabled", "usefixedip"}

@@ -19,15 +19,9 @@ var misleadingLayouts = []struct {
 	{regexp.MustCompile(`[ =]\\\n|\\\n[ \t]`), "is wrapped with a backslash, and import reads only entries of one line"},
 	{regexp.MustCompile(`(?m)^ *\d+ +X[ A-Z]*$`), "disables an entry of several lines, and import reads only entries of one line"},
 	{regexp.MustCompile(`\bDHCP(DISCOVER|OFFER|REQUEST|NAK|DECLINE|RELEASE)\b`), "is from a DHCP server's log, which also has IPs that no machine has"},
-	{regexp.MustCompile(`(?m)^[\d.]+\s+01[[:xdigit:]]{2}(\.[[:xdigit:]]{4}){2}\.[[:xdigit:]]{2}\s`), "has a client ID in place of a MAC address"},
 	{netshClient, "is from netsh's list of clients, whose cells run into each other"},
 	{regexp.MustCompile(`(?m)^config host\b`), "begins an entry of several lines, and import reads only entries of one line"},
 	{keaRow, "is from Kea's lease file, whose header is needed to tell which leases have ended"},
-	{
-		// Only the position of an IP would say in which of these columns it stands.
-		regexp.MustCompile(`(?im)^[^\d\n]*(  |\| ?)(default )?(gateway|gw|dns servers?)( ?\|[^\d\n]*|  [^\d\n]*| ?)$`),
-		"is the header of a table with other IPs than the machines', and its cells are not separated by commas, semicolons or tabs",
-	},
 }
 
 // checkLayout returns an error if a file without a header has a misleading layout.

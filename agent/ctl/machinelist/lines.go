@@ -42,9 +42,17 @@ type line struct {
 	indent  int
 	// isNested is true if the line is indented more than the file's first one, or stands between braces.
 	isNested bool
-	// keyword is its first word, and labels are those of its IPs.
-	keyword string
-	labels  []string
+	// keyword is its first word, labels are those of its IPs, and lead are the words before its first IP.
+	keyword      string
+	labels, lead []string
+	titles       titles
+}
+
+// titles is the line that may be the header of the lines below it. Its zero value stands for none.
+type titles struct {
+	Row
+	text     string
+	areKnown bool
 }
 
 func (l line) hasMAC() bool { return len(l.macs) > 0 }
@@ -59,12 +67,12 @@ func readLines(text string, o Options) ([]entry, error) {
 	var lines []line
 	var faults []string
 	originals, margin, braces := strings.Split(text, "\n"), -1, 0
-	header, isOfLibvirt := findLooseHeader(text), libvirtNetwork.MatchString(code)
+	above, isOfLibvirt := titles{}, libvirtNetwork.MatchString(code)
 	for i, content := range strings.Split(code, "\n") {
 		if isOfLibvirt && !strings.Contains(originals[i], "<host ") {
 			continue
 		}
-		l := line{entry: entry{Row: Row{Line: i + 1}}, indent: len(content) - len(strings.TrimLeft(content, " \t"))}
+		l := line{entry: entry{Row: Row{Line: i + 1}}, titles: above, indent: len(content) - len(strings.TrimLeft(content, " \t"))}
 		content = otherIPs.ReplaceAllStringFunc(content, dropIPs)
 		words := splitWords(content)
 		if margin < 0 && len(words) > 0 {
@@ -73,12 +81,14 @@ func readLines(text string, o Options) ([]entry, error) {
 		l.isNested = l.indent > margin || braces > 0
 		braces += strings.Count(content, "{") - strings.Count(content, "}")
 		l.read(content, o)
-		if err := l.readColumns(header, originals[i], o); err != nil {
-			return nil, err
-		}
 
 		hasAddress := l.hasMAC() || hasIP(words) || l.mistyped != ""
 		uncommented := splitWords(strings.ReplaceAll(originals[i], "#", " "))
+		// A header may be a comment, or follow a preamble or another table. Then only the title of the MAC addresses shows it.
+		isFirstText := len(lines) == 0 && above.Line == 0 && fold(content) != ""
+		if !hasAddress && !isMachine(uncommented) && (isFirstText || macTitle.MatchString(originals[i])) {
+			above = titles{l.Row, originals[i], isKnownHeader(originals[i])}
+		}
 		switch {
 		case hasAddress:
 		case isMachine(uncommented): // A spreadsheet writes #N/A for a missing name.
@@ -99,7 +109,7 @@ func readLines(text string, o Options) ([]entry, error) {
 	if len(faults) > 0 {
 		return nil, errors.New(strings.Join(faults, "\n"))
 	}
-	if err := checkPlaces(lines); err != nil {
+	if err := checkBareIPs(lines); err != nil {
 		return nil, err
 	}
 	entries := make([]entry, len(lines))
@@ -111,10 +121,16 @@ func readLines(text string, o Options) ([]entry, error) {
 
 func (l *line) read(content string, o Options) {
 	words := splitWords(content)
-	l.content, l.keyword, l.macs, l.labels = content, cellAt(words, 0), findMACs(words), findLabels(content)
+	l.content, l.keyword, l.macs = content, cellAt(words, 0), findMACs(words)
+	l.labels, l.lead = findLabels(content)
 	l.add(words, o.CIDRs)
-	if i := slices.IndexFunc(l.labels, func(label string) bool { return !isLabelOfIP(label) }); i >= 0 && l.hasMAC() && len(l.addrs) > 0 {
-		l.fault = fmt.Sprintf(`its IP has the unknown label %.50q; if that IP is the machine's own, change the label to "ip"`, l.labels[i])
+	isSpelledAsMAC := func(word string) bool { return strings.ContainsAny(word, ":-.") && isMAC(word) }
+	switch unknown := slices.IndexFunc(l.labels, func(label string) bool { return !isLabelOfIP(label) }); {
+	case !l.hasMAC() || len(l.addrs) == 0:
+	case unknown >= 0:
+		l.fault = "its IP " + describeUnknownLabel(l.labels[unknown])
+	case !slices.ContainsFunc(words, isSpelledAsMAC) && !l.titles.areKnown && !macTitle.MatchString(content):
+		l.fault = "its 12 hexadecimal digits may be an ID; if they are a MAC address, write it with colons"
 	}
 	var mention string
 	l.ended, mention = findEndInLine(content)
@@ -122,34 +138,15 @@ func (l *line) read(content string, o Options) {
 	if mention != "" {
 		l.addDoubt(fmt.Sprintf("it has the word %q; delete the line if that is about the machine", mention))
 	}
-	if dnsmasqLease.MatchString(content) {
-		l.addDoubt(doubtExpiry(content, o.Now))
+	if dnsmasqLease.MatchString(content) || (l.titles.areKnown && expiryTitle.MatchString(l.titles.text)) {
+		for _, word := range words { // These lists have no other date.
+			l.addDoubt(doubtExpiry(word, o.Now))
+		}
 	}
 	if !isLikeIPv4(l.mistyped) { // Names, times and MAC addresses have digits too.
 		l.mistyped = ""
 	}
 	l.ipText = l.mistyped
-}
-
-// readColumns reads what the original line has below the titles of the header.
-func (l *line) readColumns(h looseHeader, original string, o Options) error {
-	if !l.hasMAC() {
-		return nil
-	}
-	if hasIP(h.listWordsBelow(h.device, original)) {
-		return fmt.Errorf("%s has an IP in the column of a host or a server, and its cells are not separated by commas, semicolons or tabs", l.Row)
-	}
-	states := h.listWordsBelow(h.state, original)
-	if len(h.state) > 0 && len(states) == 0 { // The line is not aligned, so any word may be its state.
-		states = splitWords(l.content)
-	}
-	for _, word := range states {
-		l.ended = cmp.Or(l.ended, findEnd("state", fold(word)))
-	}
-	for _, word := range h.listWordsBelow(h.expiry, original) {
-		l.addDoubt(doubtExpiry(word, o.Now))
-	}
-	return nil
 }
 
 func dropIPs(text string) string {
@@ -206,9 +203,9 @@ func isLikeIPv4(word string) bool {
 // findTwoIPv4 returns the first IPv4 address and a different one. Each is zero if there is none. Those outside --cidr
 // count too, because the one inside may be the DNS server of a machine outside.
 func findTwoIPv4(words []string) (first, second netip.Addr) {
-	for _, addr := range new(ips).add(words, nil) {
-		switch {
-		case !addr.Is4() || addr == first:
+	for _, word := range words {
+		switch addr, _ := parseIP(word); {
+		case !canBeOfMachine(addr) || !addr.Is4() || addr == first:
 		case first.IsValid():
 			return first, addr
 		default:

@@ -87,7 +87,11 @@ var tables = []readCase{
 	{name: "cells that have moved", file: "MAC,Name,Gateway,IP\nM1,web, old,@1,@31\nM2,db,@1,@32", want: "db M2 @32 / skipped 2"},
 	{name: "cells that have moved into an empty one", file: "MAC,Name,Host,IP,Note\nM1,web, old,@5,,\nM2,db,,@32,", want: "db M2 @32 / skipped 2"},
 	{name: "cells that have moved into a missing one", file: "MAC,Name,Host,IP,Note\nM1,web, old,@5,@31\nM2,db,@5,@32,\nM3,ns,@5,@33", want: "db M2 @32 / ns M3 @33 / skipped 2"},
-	{name: "a missing cell", file: "MAC,Name,IP,Gateway\nM1,@31,@1\nM2,db,@32", want: "db M2 @32 / skipped 2"},
+	{name: "a missing cell", file: "MAC,Name,IP,Uplink\nM1,@31,@1\nM2,db,@32", want: "db M2 @32 / skipped 2"},
+	{name: "a missing cell before other IPs", file: "VM,MAC,IP,Uplink\ndb,M1,@31,@1\nweb,M2,@1", want: "db M1 @31 / skipped 3"},
+	{name: "a missing cell that can move no IP", file: "IP,MAC,Gateway\n@31,M1,@1\n@32,M2", want: "M1 @31 / M2 @32"},
+	{name: "a column of deleted rows", file: "MAC,IP,Deleted\nM1,@31,no\nM2,@32,yes", want: "M1 @31 / ignored 3"},
+	{name: "subnets", file: "MAC,IP\nM1,@0/24\nM1,fd00::/64\nM2,@32/31\nM3,@0/16", want: "M2 @32 / M3 @0 / skipped 2 / skipped 3"},
 	{name: "a separator behind every row", file: "MAC,Name,IP,Gateway\nM1,web,@31,@1,\nM2,db,@32,@1,", want: "web M1 @31 / db M2 @32"},
 	{name: "empty cells where none can have moved", file: "Name,MAC,IP\nweb,M1,@31,,\ndb,M2,@32", want: "web M1 @31 / db M2 @32"},
 	{name: "IPv4 comes first", file: "MAC,IP\nM1,fd00::31 @31\nM2,fd00::32\nM2,@32", want: "M1 @31 fd00::31 / M2 @32 fd00::32"},
@@ -149,7 +153,25 @@ var lines = []readCase{
 	{name: "dnsmasq.leases", file: "1700000000 M1 @31 db 01:M1\nduid 00:01:00:01:2c:5f:M3\n0 77 fd00::32 web 00:03:00:01:M2", want: "M1 @31 / ignored 2 / skipped 3"},
 	{name: "virsh", file: " Expiry Time   MAC address   Protocol   IP address\n-------------\n 2027-01-10 04:00:00   M1   ipv4   @31/24\n", want: "M1 @31"},
 	{name: "Windows' arp", file: "\nInterface: @5 --- 0xb\n  Internet Address   Physical Address   Type\n  @31   M1   dynamic", want: "M1 @31 / ignored 3 / skipped 2"},
-	{name: "Markdown", file: "| Name | MAC | IP |\n|---|---|---|\n| db | M1 | @31 |", want: "M1 @31"},
+	{name: "Markdown", file: "| Name | MAC | IP |\n|---|---|---|\n| db | M1 | @31 |\n| web | `M2` | **@32** |", want: "M1 @31 / M2 @32"},
+	{name: "Linux's arp", file: "Address  HWtype  HWaddress  Flags Mask  Iface\ndb  (incomplete)  br0\n@31  ether  M1  C  br0", want: "M1 @31"},
+	{name: "/proc/net/arp", file: "IP address  HW type  Flags  HW address  Mask  Device\n@31  0x1  0x2  M1  *  br0", want: "M1 @31"},
+	{name: "arp without names", file: "? (@31) at M1 [ether] on br0\n? (@32) at M2 [ether] on br0", want: "M1 @31 / M2 @32"},
+	{
+		name: "Cisco's arp", want: "M1 @31 / M2 @32",
+		file: "sw1#show ip arp\nProtocol  Address  Age (min)  Hardware Addr  Type  Interface\nInternet  @31  5  M1  ARPA  Vlan10\nInternet  @32  -  M2  ARPA  Vlan10",
+	},
+	{
+		name: "dhcp-lease-list", options: today, want: "M1 @31 / M2 @32 / doubtful 5",
+		file: "Reading leases from /var/lib/dhcp/dhcpd.leases\nMAC  IP  hostname  valid until  manufacturer\n=====\n" +
+			"M1  @31  db  2027-02-01 04:00:00 -NA-\nM2  @32  -NA-  2026-02-01 04:00:00 -NA-",
+	},
+	{name: "settings above dnsmasq's hosts", file: "# by MAC address\nbogus-priv\ndhcp-host=M1,lan,@31\ndhcp-host=M2,lan,@32", want: "M1 @31 / M2 @32"},
+	{name: "dnsmasq's file of hosts", file: "# servers\nM1,set:lan,@31\nM2,set:lan,@32", want: "M1 @31 / M2 @32"},
+	{name: "one machine with its name", file: "db @31 M1", want: "M1 @31"},
+	{name: "a repeated word below a known title", file: "MAC Type IP\nM1 static @31\nM2 static @32", want: "M1 @31 / M2 @32"},
+	{name: "labels of several words", file: "Name: db IP address: @31 MAC: M1\nMAC: M2 Remote IP: @5\nM3 peer address @6", want: "M1 @31 / skipped 2 / skipped 3"},
+	{name: "an ID like a MAC address", file: "mac=005056aabb01 ip=@31\na24e5a6b7c8d files @32", want: "M1 @31 / skipped 2"},
 	{
 		name: "dhcpd with a subnet", want: "M2 @32 / skipped 4",
 		file: "subnet @0 netmask 255.255.255.0 {\n  option domain-name-servers @2, @3;\n  range @100 @199;\n  host a { hardware ethernet M1; }\n" +
@@ -165,7 +187,7 @@ var lines = []readCase{
 		name: "RouterOS's terse export", want: "M1 @31 / skipped 2",
 		file: `/ip dhcp-server lease add address=@31 comment="#1, expired @9" disabled=no mac-address=M1` + "\n/ip dhcp-server lease add address=@32 disabled=yes mac-address=M2",
 	},
-	{name: "RouterOS's table", file: "Flags: X - DISABLED\nColumns: ADDRESS, MAC-ADDRESS, SERVER\n0   @31 M1 lan\n;;; was @9\n1 X @32 M2 lan", want: "M1 @31 / skipped 5"},
+	{name: "RouterOS's terse print", file: "0   address=@31 mac-address=M1\n;;; was @9\n1 X address=@32 mac-address=M2", want: "M1 @31 / skipped 3"},
 	{
 		name: "an object on each line", want: "M1 @31 / skipped 2 / skipped 3 / skipped 4",
 		file: `{"mac":"M1","ip":"@31","dns":["@2","@3"],"disabled":false}` + "\n" + `{"mac":"M2","ip":null,"default_gateway":"@1"}` + "\n" +
@@ -191,12 +213,6 @@ var lines = []readCase{
 	{name: "dnsmasq's free order", file: "M1,@31\nM2,web,@32\ndhcp-host=a,M3,@33\ndhcp-host=M3,a,@33", want: "M1 @31 / M2 @32 / M3 @33"},
 	{name: "tabs that align", file: "a\tM1\t@31\nb\tM2\t\t@32", want: "M1 @31 / M2 @32"},
 	{name: "a further IP of virsh", file: " vnet0  M1  ipv4  @31/24\n -      -   ipv6  fd00::31/64", want: "M1 @31 / skipped 2"},
-	{name: "a column Host with names", file: "IP MAC Host\n@31 M1 db", want: "M1 @31"},
-	{
-		name: "aligned states and dates", options: today, want: "M1 @31 / M3 @33 / skipped 3 / skipped 5 / doubtful 4",
-		file: "IP            MAC               State  Expires    Name\n@31 M1 active 2027-02-01 backup\n@32 M2 free   2027-02-01 a\n" +
-			"@33 M3 active 2026-02-01 b\n@34 M2     offered",
-	},
 	{name: "expiry in dnsmasq.leases", options: today, file: "1900000000 M1 @31 a *\n1700000000 M2 @32 b *\n0 M3 @33 c *", want: "M1 @31 / M2 @32 / M3 @33 / doubtful 2"},
 	{name: "commented lines of two networks", file: "M1 @31\n#M2 @32\n#M3 10.0.0.3", options: Options{CIDRs: lan}, want: "M1 @31 / ignored 3 / skipped 2"},
 }
@@ -276,8 +292,20 @@ var refusals = []readCase{
 	{name: "an IP behind a missing one", file: "M1,@31,\nM2,DHCP,@1", want: "line 2 stands in another place"},
 	{name: "an IP in a sentence", file: "a,M1,@31\nb,M2,formerly @32", want: "line 2 stands in another place"},
 	{name: "an IP behind words", file: "a M1 @31\nb M2 uses gateway @1", want: "line 2 stands in another place"},
-	{name: "an aligned column of hosts", file: "Name VMHost       MacAddress\nbüro @5 M1", want: "line 2 has an IP in the column of a host"},
-	{name: "a column of hosts between bars", file: "MAC|IP|Host\nM1|@31|\nM2||@5", want: "line 3 has an IP in the column of a host"},
+	{name: "an aligned column of hosts", file: "Name VMHost       MacAddress\nbüro @5 M1", want: "line 1 seems to be a header"},
+	{name: "a column of hosts between bars", file: "MAC|IP|Host\nM1|@31|\nM2||@5", want: "line 1 seems to be a header"},
+	{name: "a column that may have names or IPs", file: "IP MAC Host\n@31 M1 db", want: "line 1 seems to be a header"},
+	{name: "an aligned column of states", file: "IP  MAC  State\n@31 M1 active\n@32 M2 free", want: "line 1 seems to be a header"},
+	{name: "RouterOS's table", file: "Flags: X - DISABLED\nColumns: ADDRESS, MAC-ADDRESS, SERVER\n0   @31 M1 lan\n1 X @32 M2 lan", want: "export terse"},
+	{name: "an aligned column of other IPs", file: "MAC Address  IP Address  OOB IP\nM1  @31\nM2              @6", want: "line 1 seems to be a header"},
+	{name: "two known titles of IPs", file: "MAC|IP|Address\nM1||@5", want: "line 1 seems to be a header"},
+	{name: "a header in a comment", file: "# VM MAC IP Gateway\ndb M1 dhcp @1", want: "line 1 seems to be a header"},
+	{name: "a second table", file: "MAC IP\nM1 @31\nMAC Peer\nM2 @5", want: "line 3 seems to be a header"},
+	{name: "a header in another language", file: "Naam;Kaart;Adres;Standaardgateway\ndb;M1;;@1", want: "--ip-column"},
+	{name: "a word before all IPs", file: "10 M1 remote @5\n10 M2 remote @6", want: `"remote"`},
+	{name: "words before the only IP", file: "M1 dev vxlan10 dst @5 self", want: `"dst"`},
+	{name: "a subnet and its gateway", file: "M1 @0/24 @1", want: "line 1 has several"},
+	{name: "only rows that lack a cell", file: "MAC,Name,IP,Gateway\nM1,@31,@1\nM2,db,@32", want: "no row"},
 	{name: "netsh's clients", file: "@31 - 255.255.255.0 - M1 - INACTIVE\n@32 - 255.255.255.0 -M2 - NEVER EXPIRES", want: "Export-Csv"},
 	{name: "two types of Infoblox", file: "header-a,ip_address,mac_address\nheader-b,mac_address,ip_address\nb,M1,@31\na,@32,M2", want: "line 4: this export of Infoblox"},
 	{name: "an entry that repeats its IP", file: " 1 X address=@31 mac-address=M1\n     status=bound active-address=@31 active-mac-address=M1", want: "export terse"},
@@ -332,7 +360,7 @@ func TestReadAdvisesAFlagOnlyIfItCanHelp(t *testing.T) {
 func listMany(n int) string {
 	var file strings.Builder
 	for i := range n {
-		fmt.Fprintf(&file, "0200%08x 10.0.%d.%d\n", i, i>>8, i&255)
+		fmt.Fprintf(&file, "0200.0000.%04x 10.0.%d.%d\n", i, i>>8, i&255)
 	}
 	return file.String()
 }

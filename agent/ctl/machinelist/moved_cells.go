@@ -32,6 +32,8 @@ type shape struct {
 	width int
 	// before and after are the cells beside the first column of IPs that does not follow the MAC address directly.
 	before, after cellKind
+	// hasLaterIP is true if a missing cell could move an IP of another column into a column of IPs.
+	hasLaterIP bool
 }
 
 // findExposedColumn returns the first column of IPs that another cell can move into while the MAC address stays.
@@ -49,6 +51,12 @@ func (h header) measureRow(cells []string) shape {
 	if column, exists := h.findExposedColumn(); exists {
 		s.before, s.after = classifyCell(cellAt(cells, column-1)), classifyCell(cellAt(cells, column+1))
 	}
+	isBehindIP := false
+	for column := h.mac[0] + 1; column < len(h.titles) && !s.hasLaterIP; column++ {
+		isOfIPs := slices.Contains(h.ip, column)
+		s.hasLaterIP = isBehindIP && !isOfIPs && (mentionsOther.MatchString(h.folded[column]) || classifyCell(cellAt(cells, column)) == ipCell)
+		isBehindIP = isBehindIP || isOfIPs
+	}
 	return s
 }
 
@@ -57,10 +65,7 @@ const faultMoreCells = "it has more cells than the header; put each cell that co
 // markMovedCells gives a fault to the rows of one header whose cells seem to have moved.
 func (h header) markMovedCells(rows []entry) {
 	column, exists := h.findExposedColumn()
-	if !exists {
-		return
-	}
-	followsOtherIPs := h.folded[column-1] == "host" || mentionsOther.MatchString(h.folded[column-1])
+	followsOtherIPs := exists && (h.folded[column-1] == "host" || mentionsOther.MatchString(h.folded[column-1]))
 	var widths []int
 	kinds := map[cellKind]int{}
 	for _, e := range rows {
@@ -73,15 +78,19 @@ func (h header) markMovedCells(rows []entry) {
 	if len(widths) > 1 { // Some programs end every row with a separator.
 		usualWidth = max(usualWidth, slices.Min(widths))
 	}
+	hasMovedRight := func(s shape) bool {
+		return followsOtherIPs && s.before == textCell && s.after == ipCell && kinds[ipCell] >= kinds[textCell]
+	}
+	precedesOtherIPs := slices.ContainsFunc(rows, func(e entry) bool { return e.shape.hasLaterIP && !hasMovedRight(e.shape) })
 	for i, e := range rows {
 		switch s := e.shape; {
 		case e.fault != "":
-		case s.width > usualWidth:
+		case exists && s.width > usualWidth:
 			rows[i].fault = faultMoreCells
-		case followsOtherIPs && s.before == textCell && s.after == ipCell && kinds[ipCell] >= kinds[textCell]:
+		case hasMovedRight(s):
 			rows[i].fault = "it has text where other rows have an IP, so its cells may have moved; put each cell that contains the separator in quotes, or empty that cell"
-		case s.before == ipCell && s.width < len(h.titles) && kinds[ipCell] <= kinds[textCell]:
-			rows[i].fault = "it has fewer cells than the header, and an IP where other rows have text; add the missing cell"
+		case s.width < len(h.titles) && len(e.addrs) > 0 && (precedesOtherIPs || (s.before == ipCell && kinds[ipCell] <= kinds[textCell])):
+			rows[i].fault = "it has fewer cells than the header, so its IP may be that of another column; add the missing cells, even if they are empty"
 		}
 	}
 }

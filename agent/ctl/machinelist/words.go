@@ -16,7 +16,7 @@ import (
 // A byte that is no UTF-8 may be the no-break space of another encoding.
 func splitWords(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool {
-		return unicode.IsSpace(r) || strings.ContainsRune(`,;|=()[]{}<>"'`, r) || unicode.Is(unicode.Cf, r) || r == unicode.ReplacementChar
+		return unicode.IsSpace(r) || strings.ContainsRune(",;|=()[]{}<>\"'`*", r) || unicode.Is(unicode.Cf, r) || r == unicode.ReplacementChar
 	})
 }
 
@@ -67,7 +67,7 @@ func (s *ips) add(words []string, cidrs []netip.Prefix) []netip.Addr {
 		addr, isIP := parseIP(word)
 		isWithin := len(cidrs) == 0 || slices.ContainsFunc(cidrs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) })
 		switch {
-		case !isIP && strings.ContainsFunc(word, unicode.IsDigit):
+		case isSubnet(word), !isIP && strings.ContainsFunc(word, unicode.IsDigit):
 			s.mistyped = word
 		case !canBeOfMachine(addr):
 		case isWithin:
@@ -85,6 +85,12 @@ var masks, suffixes = netip.MustParsePrefix("255.0.0.0/8"), netip.MustParsePrefi
 // canBeOfMachine is also false for the zero value, a link-local IP and 0.0.0.0.
 func canBeOfMachine(addr netip.Addr) bool {
 	return addr.IsGlobalUnicast() && !masks.Contains(addr) && !suffixes.Contains(addr)
+}
+
+// isSubnet is true for 192.168.10.0/24. In a subnet of one or two IPs, a machine can have the first.
+func isSubnet(word string) bool {
+	prefix, err := netip.ParsePrefix(word)
+	return err == nil && prefix == prefix.Masked() && prefix.Bits() < prefix.Addr().BitLen()-1
 }
 
 // prefixLength matches the end of 192.168.10.31/24 and of 192.168.10.31/255.255.255.0.

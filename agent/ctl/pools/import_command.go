@@ -51,8 +51,9 @@ finds the columns by their titles, such as "MAC address" and "IP address".
 In a file without a header, such as the configuration of dnsmasq or the output of
 "ip neigh", each line needs one MAC address and at most one IPv4 address. That IP
 needs a usual label, such as ip=, or none and the same place as in the other lines.
-A file with entries of several lines, such as dhcpd.leases, is refused, and the
-error says what to import instead.
+A table that is aligned with spaces or bars may have only usual titles, and one
+column of IPs. A file with entries of several lines, such as dhcpd.leases, is
+refused, and the error says what to import instead.
 
 Rows that are commented out, or marked as disabled or expired, are skipped. In a
 lease file of Kea, the last row of each IP counts, unless that lease has ended.
