@@ -18,12 +18,17 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 	}
 	networks := k.ReadNetworks(ctx, live)
 	all = k.ReadInterfaces(ctx, live, networks, places)
+	return all, listSkippedLANs(all, networks)
+}
+
+// listSkippedLANs calls explainSkippedLANs for each interface, if all networks are known.
+func listSkippedLANs(all []nextstart.Interface, networks nextstart.Networks) (skipped []Finding) {
 	for _, i := range all {
 		if networks.Err == nil {
 			skipped = append(skipped, explainSkippedLANs(i.Request, networks.Known)...)
 		}
 	}
-	return all, skipped
+	return skipped
 }
 
 // listNetworkRows returns the annotations that apply to each interface.

@@ -37,6 +37,17 @@ func listReservedAddrs(interfaces []nextstart.Interface) (addrs []netip.Addr) {
 func (k requestCase) explainNextStart(interfaces []nextstart.Interface) (all findings, afterRestart survival) {
 	afterRestart = survives
 	for _, i := range interfaces {
+		if len(i.Places) == 0 {
+			switch c := k.JudgeFirstStart(i); c.Verdict {
+			case nextstart.Agrees:
+			case nextstart.Unknown:
+				all.add(c.What, c.Action)
+				afterRestart.lowerTo(survivalUnknown)
+			default:
+				all.add(c.What, c.Action)
+				afterRestart = survivesNot
+			}
+		}
 		for _, at := range i.Places {
 			if f := k.explainMAC(i.Request.Sent.IfName, at); f.What != "" && i.Refusal == "" {
 				all.addAll(f)

@@ -277,3 +277,43 @@ func TestStoppedVMThatItsReservationKeepsFromStarting(t *testing.T) {
 		}
 	}
 }
+
+// putStoppedVM adds the VM "app", whose only interface is on the network lan.
+func (s lanStage) putStoppedVM(ifName string) {
+	s.PutYAML(`apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: shop, name: app, uid: app}, spec: {template: {spec: {
+		networks: [{name: ` + ifName + `, multus: {networkName: lan}}], domain: {devices: {interfaces: [{name: ` + ifName + `, macAddress: "` + testMAC + `"}]}}}}}`)
+}
+
+func TestFirstStartOfAVM(t *testing.T) {
+	const promise, yes, no = "gets one when it starts", `"survivesRestart": "yes"`, `"survivesRestart": "no"`
+	const excluded, unknown = "does not select namespace shop", `"survivesRestart": "unknown"`
+	for name, tt := range map[string]struct {
+		reserved, selector      string
+		hasOtherVM, isForbidden bool
+		want                    []string
+	}{
+		"a free IP":                {reserved: "10.1.0.6", want: []string{promise, yes, "shop/app, stopped", `"survivesMigration": "yes"`}},
+		"an excluded namespace":    {reserved: "10.1.0.6", selector: "team=a", want: []string{"will fail", excluded, no, "!" + promise}},
+		"a pod has the IP":         {reserved: "10.1.0.7", want: []string{"pod shop/other has", no, "!" + promise}},
+		"a stopped VM has the IP":  {reserved: "10.1.0.21", hasOtherVM: true, want: []string{"VM shop/old has", no, "!" + promise}},
+		"a deleted VM has the IP":  {reserved: "10.1.0.21", want: []string{promise, yes, "!shop/old"}},
+		"an IP of another network": {reserved: "10.9.0.6", selector: "team=a", want: []string{promise, yes}},
+		"an unreadable network":    {reserved: "10.1.0.6", isForbidden: true, want: []string{unknown, "!" + excluded, "!" + promise}},
+		"unreadable, and excluded": {reserved: "10.1.0.6", selector: "team=a", isForbidden: true, want: []string{unknown, excluded, "!" + promise}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newLANStage(t)
+			s.PutYAML(fmt.Sprintf(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms},
+				spec: {namespaceSelector: %q, hosts: [{mac: %q, addresses: [%s]}]}`, tt.selector, testMAC, tt.reserved))
+			s.PutBlock("lan", "10.1.0.16/28", "5 allocated lan.old 5 type=vm vm=old vmuid=old pod=shop/ net=lan if=net1")
+			s.putStoppedVM("lan")
+			if tt.hasOtherVM {
+				s.PutYAML("apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: shop, name: old, uid: old}")
+			}
+			if tt.isForbidden {
+				s.Refuse(definitionsResource)
+			}
+			expectWords(t, s, "vm/app", tt.want...)
+		})
+	}
+}

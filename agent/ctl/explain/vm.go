@@ -380,9 +380,9 @@ func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCa
 	return err
 }
 
-// readPodNetwork sets v.eth0, if the VM has an IP on eth0, or if a launcher may get one that is not recorded for the VM.
+// readPodNetwork sets v.eth0, if the VM is stopped or has an IP on eth0, or if a launcher may get one that is not recorded for the VM.
 func readPodNetwork(ctx context.Context, c *store.Cluster, v *vmCase, places []snapshot.Place) {
-	isNeeded := slices.ContainsFunc(places, isOfEth0) || !v.s.Settings().KubeVirtVMAddressPersistence
+	isNeeded := v.vmi.UID == "" || slices.ContainsFunc(places, isOfEth0) || !v.s.Settings().KubeVirtVMAddressPersistence
 	if !isNeeded || len(v.nodes) == 0 {
 		return
 	}

@@ -67,8 +67,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 			})
 		}
 	}
-	switch {
-	case v.vmi.UID != "" && !hasLauncher:
+	if v.vmi.UID != "" && !hasLauncher {
 		e.Findings.addAll(cmp.Or(v.ofLauncher, Finding{
 			What:   "the VM's launcher pod has no IP address from Allod",
 			Action: `Find the pod, and run "explain pod" on it:`, Command: problem.KubectlCommand("get pods -n %s -l %s", v.Namespace, selectLaunchers(v.vmi)),
@@ -76,8 +75,6 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 		if v.ofLauncher != (Finding{}) {
 			e.whyItWaits = e.Findings[len(e.Findings)-1]
 		}
-	case len(own) == 0:
-		e.Findings.add("the VM has no IP address yet, and gets one when it starts", "")
 	}
 }
 

@@ -65,8 +65,8 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 
 // explainVMInterfaces adds why the VM has each IP, and what its next start will change.
 func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requestCase, e *VMExplanation) {
-	places := v.findOwnAddresses()
-	if len(places) == 0 {
+	places, isStopped := v.findOwnAddresses(), e.State == owners.VMStopped
+	if len(places) == 0 && !isStopped {
 		return
 	}
 	var err error
@@ -75,12 +75,19 @@ func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requ
 		e.SurvivesRestart.lowerTo(survivalUnknown)
 		return
 	}
-	interfaces, skipped := k.readInterfaces(ctx, c.Reader, places)
+	read, networks := k.ReadInterfaces, k.ReadNetworks(ctx, c.Reader)
+	if isStopped {
+		read = k.ReadAllInterfaces
+	}
+	interfaces := read(ctx, c.Reader, networks, places)
 	for i := range e.Addresses {
 		k.addSource(&e.Addresses[i].HolderRow, interfaces)
 	}
 	found, afterRestart := k.explainNextStart(interfaces)
-	e.Findings.addAll(append(skipped, found...)...)
+	if len(places) == 0 && len(found) == 0 {
+		found.add("the VM has no IP address yet, and gets one when it starts", "")
+	}
+	e.Findings.addAll(append(listSkippedLANs(interfaces, networks), found...)...)
 	k.explainGuestSettings(e, interfaces)
 	e.SurvivesRestart.lowerTo(afterRestart)
 }

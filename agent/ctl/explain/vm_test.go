@@ -124,7 +124,6 @@ func TestExplainVM(t *testing.T) {
 		{"its launcher waits", stopped, "", func(v *vmStage) {
 			v.VMI.UID, v.ofLauncher = "i2", Finding{What: "pod shop/next has no IP address"}
 		}, "starting/yes/yes", "shop/next has no IP"},
-		{"never started", snapshottest.LineWeb0, "", nil, "stopped/yes/yes", "gets one when it starts"},
 		{"no such VM", snapshottest.LineWeb0, "", func(v *vmStage) { v.VMUID = "" }, "absent//", "does not exist"},
 		{"deleted", stopped, "", func(v *vmStage) { v.VMUID = "" }, "deleted//", "that VM is deleted"},
 		{"re-created", stopped, "", func(v *vmStage) { v.VMUID = "v2" }, "stopped/yes/yes", ""},

@@ -80,7 +80,25 @@ func (p Pod) ReadAllInterfaces(ctx context.Context, live podrequest.LiveReader, 
 			all = append(all, i)
 		}
 	}
+	for _, link := range p.listLinks() {
+		if networks.Err != nil && !slices.ContainsFunc(all, func(i Interface) bool { return i.Request.Sent.IfName == link }) {
+			i := Interface{IsAssumed: true, WhyUnknown: "its network cannot be read: " + output.OneLine(networks.Err)}
+			i.Request.Sent.IfName = link
+			all = append(all, i)
+		}
+	}
 	return p.readRequests(ctx, live, all)
+}
+
+// listLinks returns the links that the pod asks Multus for.
+func (p Pod) listLinks() (links []string) {
+	if len(p.Meta.FirstNetwork) > 0 {
+		links = append(links, vmipam.FirstInterface)
+	}
+	for _, n := range p.Meta.Networks {
+		links = append(links, n.Interface)
+	}
+	return links
 }
 
 // listInterfaces returns the interfaces that have the places. Their requests have only what the plugin sends.

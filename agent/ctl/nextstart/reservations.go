@@ -81,7 +81,7 @@ func (p Pod) CompareWithReservation(i Interface, at snapshot.Place) (c Compariso
 		if why := permit.FindExclusion(space.Reservations, at.Addr, r.Namespace); why != "" { // This holds on every network.
 			lead = fmt.Sprintf("interface %s has %s, but %s, and ", p.NameInterface(r.Sent.IfName), at.Addr, why)
 		}
-		return c.conclude(Unknown, lead+"what interface "+p.NameInterface(r.Sent.IfName)+" gets at its next start is unknown, because "+i.WhyUnknown, "")
+		return c.conclude(Unknown, lead+p.describeUnknown(i), "")
 	case obstacle != "":
 		return c.conclude(verdict, lead+"the next start will fail: "+obstacle, "Correct that before the pod or the VM restarts.")
 	case len(entries) == 0, !differs && r.IsStatic(pool.FamilyOf(at.Addr)):
@@ -94,17 +94,59 @@ func (p Pod) CompareWithReservation(i Interface, at snapshot.Place) (c Compariso
 			"A MAC reservation counts only if its IP lies in a pool that the interface may use. That pool must belong to the network, and select the namespace and the node.")
 	}
 
-	holder := space.Find(next.Addr)[0].Slot
-	isOfSameVM := holder.Active.VMUID != "" && holder.Active.VMUID == at.Slot.Active.VMUID // it may change its interface
-	switch {
-	case holder.State == block.Allocated && !holder.IsForeign() && !isOfSameVM && !slices.Contains(i.inherited, next.Addr):
-		return c.conclude(StartWaits, has+", but "+holder.Owner().String()+" has that IP",
-			"Give that owner or the MAC reservation another IP. Until then, a start has to wait, unless that owner is a deleted VM (docs/static-ips.md).")
+	switch holder := p.findOtherHolder(i, next.Addr); {
+	case holder != "":
+		return c.conclude(StartWaits, has+", but "+holder+" has that IP", adviceForWait)
 	case own >= 0:
 		return c.conclude(AwaitsStart, has+". The next start gets that IP, because it is the first that is reserved in this network",
 			fmt.Sprintf("To keep %s, list it first.", at.Addr))
 	}
 	return c.conclude(AwaitsStart, has, "A new or changed MAC reservation takes effect at the next start of the pod or the VM.")
+}
+
+// JudgeFirstStart says what keeps an interface without an address from getting one. The result has no Entry.
+func (p Pod) JudgeFirstStart(i Interface) (c Comparison) {
+	r, name := i.Request, p.NameInterface(i.Request.Sent.IfName)
+	if i.WhyUnknown != "" {
+		entries := pool.ListEntriesOfMAC(p.Records.AllReservations(), podrequest.FindMAC(r.Sent.IfName, p.Meta, p.VMI))
+		switch {
+		case len(entries) == 0:
+			return c
+		case slices.ContainsFunc(entries, func(e pool.MACEntry) bool { return e.ExcludesNamespace(r.Namespace) == "" }):
+			return c.conclude(Unknown, p.describeUnknown(i), "")
+		}
+		return c.conclude(Unknown, fmt.Sprintf("interface %s has the %s, whose %s, and %s", name, entries[0], entries[0].ExcludesNamespace(r.Namespace), p.describeUnknown(i)), "")
+	}
+	start := p.Predict(i)
+	if verdict, obstacle := p.findRefusal(i, start); obstacle != "" {
+		return c.conclude(verdict, "the next start will fail: "+obstacle, "Correct that before the VM starts.")
+	}
+	for _, ip := range start.decision.IPs {
+		if ip.Source != choice.Reserved {
+			continue
+		}
+		if holder := p.findOtherHolder(i, ip.Addr); holder != "" {
+			return c.conclude(StartWaits, fmt.Sprintf("the next start has to wait: %s is reserved for the MAC address of interface %s, but %s has that IP", ip.Addr, name, holder), adviceForWait)
+		}
+	}
+	return c
+}
+
+const adviceForWait = "Give that owner or the MAC reservation another IP. Until then, a start has to wait, unless that owner is a deleted VM (docs/static-ips.md)."
+
+// findOtherHolder names the owner for which an interface has to wait before it gets a reserved IP, or returns "".
+func (p Pod) findOtherHolder(i Interface, addr netip.Addr) string {
+	holder := p.Records.In(i.Request.AddressSpace).Find(addr)[0].Slot
+	l, o := p.Meta.Launcher, holder.Active
+	isOfSameVM := l != nil && holder.OfVM() && o.Namespace == p.Namespace && o.VM == l.VMI // it may change its interface
+	if holder.State != block.Allocated || holder.IsForeign() || isOfSameVM || slices.Contains(i.inherited, addr) {
+		return ""
+	}
+	return holder.Owner().String()
+}
+
+func (p Pod) describeUnknown(i Interface) string {
+	return "what interface " + p.NameInterface(i.Request.Sent.IfName) + " gets at its next start is unknown, because " + i.WhyUnknown
 }
 
 func (c Comparison) conclude(v Verdict, what, action string) Comparison {
