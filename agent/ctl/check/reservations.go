@@ -27,10 +27,24 @@ func readReservationFindings(ctx context.Context, c *store.Cluster, s snapshot.S
 		f := conflict
 		f.Subject = problem.About("reservation", holder.Reservation)
 		f.Object, f.AddressSpace, f.What = f.Subject.String(), holder.AddressSpace, holder.What
+		if holder.IsExcluded {
+			f.Why = "that owner fails at its next start. Until it gives the IP up, the right machine cannot start either"
+			f.Action = problem.Textf(`if that owner is the right machine, let the selector match its namespace. Otherwise delete it. `+
+				`To keep such a VM, stop it, give it another MAC address, and run "%s"`, buildRelease(holder))
+		}
 		if holder.IsUnsure {
 			f.Severity, f.Why = audit.SeverityNotice, "a VM or pod with this MAC address has to wait until that owner gives the IP up. It need not wait for the grace period of a deleted VM"
 		}
 		found = append(found, f)
 	}
 	return found, nil
+}
+
+// buildRelease returns the command that releases the IP of a holder.
+func buildRelease(holder store.OtherHolder) problem.Command {
+	command := problem.OwnCommand("release --force %s", holder.Addr.String())
+	if holder.AddressSpace != "" {
+		return command.WithFlag("--address-space", holder.AddressSpace)
+	}
+	return command
 }

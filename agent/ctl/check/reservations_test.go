@@ -65,3 +65,42 @@ func TestOtherHoldersOfReservedIPs(t *testing.T) {
 		})
 	}
 }
+
+func TestHolderInAnExcludedNamespace(t *testing.T) {
+	for name, tt := range map[string]struct {
+		selector, refused string
+		isStopped         bool
+		want              int
+	}{
+		"stopped":              {selector: "team=a", isStopped: true, want: 1},
+		"running":              {selector: "team=a", want: 1},
+		"selected":             {selector: "!team", isStopped: true},
+		"unreadable namespace": {selector: "team=a", refused: "namespaces"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const mac, ip = "02:00:00:00:00:0a", "192.168.10.5"
+			server, _ := clustertest.NewHealthyCluster(t, 1)
+			server.PutFleetLAN()
+			server.PutMachine(clustertest.Machine{Name: "copy", IsVM: true, IsStopped: tt.isStopped, MAC: mac, IP: ip})
+			server.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms},
+				spec: {namespaceSelector: "` + tt.selector + `", hosts: [{mac: "` + mac + `", addresses: [` + ip + `]}]}`)
+			if tt.refused != "" {
+				server.Refuse(tt.refused)
+			}
+			s, err := store.ReadCompact(t.Context(), server.Cluster, output.NewProgress(io.Discard))
+			if err != nil {
+				t.Fatal(err)
+			}
+			found, err := readReservationFindings(t.Context(), server.Cluster, s)
+			if err != nil || len(found) != tt.want {
+				t.Fatalf("got %+v, %v", found, err)
+			}
+			for _, f := range found {
+				isRight := f.Code == audit.HostConflict && f.Severity == audit.SeverityProblem
+				if !isRight || !strings.Contains(f.What, "shop/copy") || !strings.Contains(f.Action.String(), "release --force "+ip) {
+					t.Errorf("got %+v", f)
+				}
+			}
+		})
+	}
+}

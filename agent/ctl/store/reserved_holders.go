@@ -6,31 +6,50 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// OtherHolder says that the IP of a MAC reservation is allocated to an owner that does not have that MAC address.
+// OtherHolder says that the IP of a MAC reservation is allocated to an owner that does not have that MAC address, or
+// that is in a namespace which the reservation excludes.
 type OtherHolder struct {
 	Reservation, AddressSpace, What string
 	// IsUnsure says that the owner or its interface is absent. It may come back with the MAC address, or lose the IP.
 	IsUnsure bool
+	// IsExcluded says that the reservation is for other namespaces.
+	IsExcluded bool
+	Addr       netip.Addr
 }
 
 // FindOtherHolders compares the MAC reservations with the owners of their IPs in s. No record has a MAC address, so it lists
 // the pods or VMs in the namespaces of those owners. It reads nothing if no reserved IP is allocated.
-func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, reservations []pool.Reservation) (found []OtherHolder, _ error) {
+func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, reservations []pool.Reservation) (found []OtherHolder, unread error) {
 	listed := map[ownerList]map[string]interfaces{}
+	namespaces := map[string]*pool.Namespace{} // nil if it cannot be read
+	readNamespace := func(name string) *pool.Namespace {
+		if _, isRead := namespaces[name]; !isRead {
+			namespaces[name] = nil
+			if meta, err := c.Reader.Namespace(ctx, name); err == nil {
+				namespaces[name] = &pool.Namespace{Name: name, Labels: meta.Labels}
+			} else if !kube.IsMissing(err) {
+				unread = cmp.Or(unread, err)
+			}
+		}
+		return namespaces[name]
+	}
 	for _, r := range reservations {
 		finder := snapshot.NewFinder(s.In(r.AddressSpace))
 		for _, e := range pool.ListMACEntries(r) {
@@ -45,24 +64,32 @@ func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, res
 						return found, err
 					}
 				}
-				if other, isOther := judgeHolder(e, at.Slot, listed[list][name]); isOther {
-					other.AddressSpace = r.AddressSpace
+				has, exclusion := listed[list][name], ""
+				if has.exists && e.NamespaceSelector != "" {
+					if ns := readNamespace(list.namespace); ns != nil && e.ExcludesNamespace(*ns) != "" {
+						exclusion = permit.FindExclusion([]pool.Reservation{r}, e.Addr, *ns)
+					}
+				}
+				if other, isOther := judgeHolder(e, at.Slot, has, exclusion); isOther {
+					other.AddressSpace, other.Addr = r.AddressSpace, e.Addr
 					found = append(found, other)
 				}
 			}
 		}
 	}
-	return found, nil
+	return found, unread
 }
 
 // judgeHolder compares a MAC reservation with the owner of its IP. has is zero if that is absent, or no pod or VM.
 // Any interface of the owner counts, because an IP moves to the right one of them at the next start.
-func judgeHolder(e pool.MACEntry, slot block.Slot, has interfaces) (_ OtherHolder, isOther bool) {
+func judgeHolder(e pool.MACEntry, slot block.Slot, has interfaces, exclusion string) (_ OtherHolder, isOther bool) {
 	other := OtherHolder{Reservation: e.Reservation, What: fmt.Sprintf("%s is reserved for %s, but is allocated to %s", e.Addr, e, slot.DescribeOwner())}
 	_, name := locateOwner(slot)
 	isUnplugged := slot.OfVM() && !slices.Contains(has.links, cmp.Or(slot.Active.IfName, guest.FirstLink))
 	switch {
 	case name == "": // a Service, or a node's tunnel
+	case exclusion != "":
+		other.What, other.IsExcluded = other.What+", although "+exclusion, true
 	case slices.Contains(has.macs, e.MAC), !has.exists && !slot.Outlives():
 		return OtherHolder{}, false
 	case !has.exists || isUnplugged:
