@@ -317,3 +317,27 @@ func TestFirstStartOfAVM(t *testing.T) {
 		})
 	}
 }
+
+func TestRenamedInterfaceWithTheReservedMAC(t *testing.T) {
+	const yes, no = `"survivesRestart": "yes"`, `"survivesRestart": "no"`
+	keeps := []string{yes, `"source": "Reserved"`, `"interfaceName": "nic0"`, `"interfaceMAC": "` + testMAC, "!but that IP", "!has to wait"}
+	for name, tt := range map[string]struct {
+		record, pool string
+		want         []string
+	}{
+		"the same VM":          {"vmuid=app net=lan", "lan", keeps},
+		"a recreated VM":       {"vmuid=earlier net=lan", "lan", keeps},
+		"another network":      {"vmuid=app net=old", "lan", keeps},
+		"a network without it": {"vmuid=app net=old", "tiny", []string{no, `!"source": "Reserved"`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newLANStage(t)
+			s.PutNetwork("lan", "bridge", tt.pool)
+			s.reserve("10.1.0.21")
+			s.Put(v1alpha1.FromHandle("lan.c", datastore.Handle{Addrs: []netip.Addr{netip.MustParseAddr("10.1.0.21")}}))
+			s.PutBlock("lan", "10.1.0.16/28", "5 allocated lan.c 5 type=vm vm=app pod=shop/ if="+clustertest.LinkOfLAN+" "+tt.record)
+			s.putStoppedVM("nic0")
+			expectWords(t, s, "vm/app", tt.want...)
+		})
+	}
+}

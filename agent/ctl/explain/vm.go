@@ -19,6 +19,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -197,11 +198,12 @@ func (v vmCase) findAddresses() []snapshot.Place {
 	return places
 }
 
-// findOwnAddresses leaves out the addresses of deleted VMs of the same name.
+// findOwnAddresses leaves out the addresses of deleted VMs of the same name, and follows renamed interfaces.
 func (v vmCase) findOwnAddresses() []snapshot.Place {
-	return slices.DeleteFunc(v.findAddresses(), func(at snapshot.Place) bool {
+	own := slices.DeleteFunc(v.findAddresses(), func(at snapshot.Place) bool {
 		return view.NewHolderRow(v.s, at, v.Judgement).VMState == owners.VMDeleted
 	})
+	return nextstart.FollowRenames(v.s, v.spec.template.spec, own)
 }
 
 // buildExplanation lists the VM's addresses apart from those of deleted VMs of the same name, derives the VM's
@@ -398,7 +400,7 @@ func readPodNetwork(ctx context.Context, c *store.Cluster, v *vmCase, places []s
 	v.eth0 = networkOf(v.s, node, report, "the node has no report")
 }
 
-func isOfEth0(at snapshot.Place) bool { return linkOf(at) == vmipam.FirstInterface }
+func isOfEth0(at snapshot.Place) bool { return nextstart.LinkOf(at) == vmipam.FirstInterface }
 
 // otherNode stands for all nodes if the account may not list them. No selector matches it and it has no block, so an IP
 // that can move there can move anywhere.

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/agent/ctl/nextstart"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/gc"
@@ -161,7 +162,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 // MAC address. After a migration that server answers only the MAC address of the new pod, which the guest does not have.
 func (v vmCase) explainMissingMACs(e *VMExplanation, own []snapshot.Place) {
 	for _, at := range own {
-		if hasLease(v.vmi, at) && v.vmi.MACs[linkOf(at)] == "" {
+		if hasLease(v.vmi, at) && v.vmi.MACs[nextstart.LinkOf(at)] == "" {
 			e.Findings.add(fmt.Sprintf("the interface with %s has no macAddress, so before KubeVirt 1.9 the guest gets no DHCP answer when it reboots after a migration", at.Addr),
 				"Set a unique macAddress on that interface in the VM's template, and restart the VM.")
 		}

@@ -3,7 +3,6 @@
 package explain
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -46,24 +45,22 @@ func (v vmCase) findGuestsLauncher() *corev1.Pod {
 
 // hasLease reports whether the DHCP server offers an address itself to the guest. Behind NAT the guest gets another one.
 func hasLease(vmi vmipam.Instance, at snapshot.Place) bool {
-	return at.Addr.Is4() && slices.Contains(vmi.BridgedLinks, linkOf(at))
+	return at.Addr.Is4() && slices.Contains(vmi.BridgedLinks, nextstart.LinkOf(at))
 }
-
-func linkOf(at snapshot.Place) string { return cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) }
 
 // addGuestSettings sets the interfaces' names, the gateways and the DNS servers. own[i] is the place of e.Addresses[i].
 func (v vmCase) addGuestSettings(e *VMExplanation, own []snapshot.Place) {
 	vmi, launcher := v.findInstance(), v.findGuestsLauncher()
 	_, usesDHCP := vmi.InterfaceNames[vmipam.FirstInterface]
-	for i, at := range own {
+	for i, at := range nextstart.FollowRenames(v.s, v.spec.template.spec, own) {
 		a := &e.Addresses[i]
-		a.InterfaceName = vmi.InterfaceNames[linkOf(at)]
+		a.InterfaceName = vmi.InterfaceNames[nextstart.LinkOf(at)]
 		if isOfEth0(at) && vmi.LacksPodIP {
 			continue
 		}
 		a.PoolGateway = at.Pool.GatewayOf(at.Block.CIDR)
 		if hasLease(vmi, at) && launcher != nil {
-			a.Gateway = findReportedGateway(launcher, linkOf(at))
+			a.Gateway = findReportedGateway(launcher, nextstart.LinkOf(at))
 		}
 		usesDHCP = usesDHCP || hasLease(vmi, at)
 	}

@@ -33,8 +33,6 @@ type nic struct{ name, mac string }
 // nics has the interfaces of a pod or VM by the link of the pod. That of a VM can have two names for its link.
 type nics map[string]nic
 
-func linkOf(at snapshot.Place) string { return cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) }
-
 // isAsked reports whether the question is about an owner with these interfaces and IPs.
 func (q Question) isAsked(has nics, places []snapshot.Place) bool {
 	for _, n := range has {
@@ -63,7 +61,7 @@ func (r *reader) add(of view.InterfaceRow, has nics, places []snapshot.Place, so
 		findRow(n)
 	}
 	for _, at := range places {
-		row := findRow(has[linkOf(at)])
+		row := findRow(has[nextstart.LinkOf(at)])
 		row.Addresses = append(row.Addresses, view.InterfaceAddress{Address: at.Addr, AddressSpace: at.AddressSpace, Source: sources[recordAt(at)]})
 		r.byRecord[recordAt(at)] = row
 	}
@@ -86,7 +84,7 @@ func (r *reader) addPod(ctx context.Context, p *corev1.Pod, pod kube.PodState) {
 		links = append(links, n.Interface)
 	}
 	for _, at := range places {
-		links = append(links, linkOf(at))
+		links = append(links, nextstart.LinkOf(at))
 	}
 	has := nics{}
 	for _, link := range links {
@@ -139,6 +137,7 @@ func (r *reader) addVM(ctx context.Context, name types.NamespacedName, vm store.
 		return
 	}
 
+	places = nextstart.FollowRenames(r.sources.reservations.Narrow(nil, places), vm.Template.Spec, places)
 	sources, withoutPod := map[record]choice.Source{}, slices.Clone(places)
 	addSources := func(podName string, meta kube.Meta, of guest.Spec, places []snapshot.Place) {
 		vmi := vmipam.Instance{UID: cmp.Or(vm.InstanceUID, vm.UID), MACs: of.MapMACs()}

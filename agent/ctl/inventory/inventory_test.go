@@ -209,3 +209,10 @@ func TestRequestsDoNotGrowWithTheMachines(t *testing.T) {
 		t.Errorf("%d requests for 3 machines, and %d for 60", few, many)
 	}
 }
+
+func TestRenamedInterfaceHasItsReservedIP(t *testing.T) {
+	s := newFleet(t, []int{1}, machine{Name: "erp", IsVM: true, IsStopped: true, MAC: mac(1)})
+	s.PutBlock("lan", ip(1)+"/32", "0 allocated lan.shop-erp 5 type=vm net=lan pod=shop/ if=pod3e23e816003 vm=erp vmuid=vm-erp")
+	got, _ := describeAddresses(t, s)
+	expect(t, got, map[string]string{"1": "01 lan reserved"})
+}

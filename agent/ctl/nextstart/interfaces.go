@@ -221,6 +221,10 @@ func (p Pod) findConfiguration(configured []agentapi.AddRequest, a agentapi.Atta
 		r.Attachment = a
 		return r, false
 	}
+	i = slices.IndexFunc(configured, func(r agentapi.AddRequest) bool { return r.IfName == a.IfName })
+	if isStoppedVM := places[0].Slot.OfVM() && len(places[0].Slot.Sandboxes()) == 0; isStoppedVM && i >= 0 {
+		return configured[i], false // The template has moved the interface to another network.
+	}
 	r.Attachment, r.AddressSpace = a, places[0].AddressSpace
 	for _, at := range places {
 		if at.Addr.Is4() {
