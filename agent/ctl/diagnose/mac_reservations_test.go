@@ -183,3 +183,33 @@ func TestNothingIsReadForGuestsWithoutReservations(t *testing.T) {
 	}
 	readReport(t, s.Server)
 }
+
+func TestReservationWithoutTheAddressSpace(t *testing.T) {
+	const outside = "warning ReservationOutsideNetwork[shop/virt-launcher-db]"
+	for name, tt := range map[string]struct {
+		fields, addr   string
+		hasDefaultPool bool
+		want           string
+	}{
+		"it lacks addressSpace":          {addr: "10.80.0.88", want: outside},
+		"it has addressSpace":            {fields: "addressSpace: red,", addr: "10.80.0.100"},
+		"it is another space's":          {fields: "addressSpace: blue,", addr: "10.80.0.88"},
+		"it is the default space's":      {addr: "10.80.0.88", hasDefaultPool: true},
+		"it is for other namespaces":     {fields: "namespaceSelector: team=a,", addr: "10.80.0.88"},
+		"its IP is in no pool of theirs": {addr: "10.81.0.88"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, nodes := clustertest.NewHealthyCluster(t, 1)
+			s.PutNodes(nodes)
+			s.PutGuestInSpace("red", clustertest.Machine{Name: "db", MAC: guestMAC})
+			s.PutGuestInSpace("blue", clustertest.Machine{Name: "twin", MAC: guestMAC, IsStopped: true})
+			if tt.hasDefaultPool {
+				s.PutYAML("apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: office}, spec: {cidr: 10.80.0.0/24, assignmentMode: Manual}")
+			}
+			s.PutYAML(fmt.Sprintf("apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms}, spec: {%s hosts: [{mac: %q, addresses: [%s]}]}", tt.fields, guestMAC, tt.addr))
+			if r := readReport(t, s); summarizeFindings(r, "Reservation") != tt.want {
+				t.Errorf("want %q, got %+v", tt.want, r.Findings)
+			}
+		})
+	}
+}

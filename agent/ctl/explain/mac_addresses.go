@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/multus"
@@ -33,8 +34,8 @@ func (k requestCase) addMAC(row *view.HolderRow, ifName string, at snapshot.Plac
 	case len(entries) > 0:
 		e := entries[max(0, slices.IndexFunc(entries, func(e pool.MACEntry) bool { return e.Addr == at.Addr }))]
 		row.MACDetails = fmt.Sprintf("matches %s, which reserves %s", e, e.Addr)
-	case mac != "" && pool.HasMACReservations(reservations):
-		row.MACDetails = "MAC address " + mac + " has no MAC reservation"
+	case mac != "" && pool.HasMACReservations(k.Records.AllReservations()):
+		row.MACDetails = "MAC address " + mac + " has no MAC reservation" + output.InSpace(at.AddressSpace)
 	case isFixed:
 		row.MACDetails = "MAC address " + mac
 	}

@@ -84,7 +84,9 @@ func (p Pod) CompareWithReservation(i Interface, at snapshot.Place) (c Compariso
 		return c.conclude(Unknown, lead+p.describeUnknown(i), "")
 	case obstacle != "":
 		return c.conclude(verdict, lead+"the next start will fail: "+obstacle, "Correct that before the pod or the VM restarts.")
-	case len(entries) == 0, !differs && r.IsStatic(pool.FamilyOf(at.Addr)):
+	case len(entries) == 0:
+		return p.compareWithDefaultSpace(i, at)
+	case !differs && r.IsStatic(pool.FamilyOf(at.Addr)):
 		return c
 	case r.Has(choice.Named):
 		return c.conclude(Overridden, has+", because "+DescribeNaming(r)+" names the IP, and that wins",
@@ -102,6 +104,24 @@ func (p Pod) CompareWithReservation(i Interface, at snapshot.Place) (c Compariso
 			fmt.Sprintf("To keep %s, list it first.", at.Addr))
 	}
 	return c.conclude(AwaitsStart, has, "A new or changed MAC reservation takes effect at the next start of the pod or the VM.")
+}
+
+// compareWithDefaultSpace finds the reservation of an interface that lacks the interface's addressSpace. Tenants may use the
+// same MAC address, so a reservation counts only if its IP is in a pool of this address space, and in none of the default one.
+func (p Pod) compareWithDefaultSpace(i Interface, at snapshot.Place) (c Comparison) {
+	r, home := i.Request, p.Records.In("")
+	for _, e := range pool.ListEntriesOfMAC(home.Reservations, podrequest.FindMAC(r.Sent.IfName, p.Meta, p.VMI)) {
+		contains := func(of pool.Pool) bool { return of.Spec.CIDR.Contains(e.Addr) }
+		isMeantForSpace := slices.ContainsFunc(p.Records.In(at.AddressSpace).Pools, contains) && !slices.ContainsFunc(home.Pools, contains)
+		if isMeantForSpace && e.Addr.Is4() == at.Addr.Is4() && e.ExcludesNamespace(r.Namespace) == "" && !r.Has(choice.Named) {
+			c.Entry = e
+			return c.conclude(OutsideNetwork,
+				fmt.Sprintf("interface %s has %s in address space %s, but IPReservation %s, which reserves %s for its MAC address %s, has no addressSpace",
+					p.NameInterface(r.Sent.IfName), at.Addr, at.AddressSpace, e.Reservation, e.Addr, e.MAC),
+				fmt.Sprintf(`Reserve the IP in an IPReservation with "addressSpace: %s", and restart the pod or the VM.`, at.AddressSpace))
+		}
+	}
+	return c
 }
 
 // JudgeFirstStart says what keeps an interface without an address from getting one. The result has no Entry.

@@ -199,7 +199,7 @@ var causes = []Cause{
 	{"AddressWithheld", All, Failed, 0, "Allod withholds an IP, because another pod has it in its status although it is not recorded for that pod.", "See that pod, and what ends the wait:"},
 	{
 		"ReservationOutsideNetwork", SecondNetwork, Warning, 0, "A MAC reservation is outside the pools of its interface's network, so it does not apply.",
-		"Correct the IP in the IPReservation before the pod or the VM restarts.",
+		"Correct the IP or the addressSpace in the IPReservation before the pod or the VM restarts.",
 	},
 	{
 		"ReservationNotApplied", All, Warning, 0, "A running pod or VM has another IP than its MAC reservation, which is new or has changed.",

@@ -45,23 +45,26 @@ func (s *Server) PutFleetLAN(hosts ...string) {
 }
 
 // PutMachine stores the objects and the record of a machine on node n0.
-func (s *Server) PutMachine(m Machine) {
+func (s *Server) PutMachine(m Machine) { s.putMachine("", "lan", m) }
+
+// putMachine is PutMachine for a network and its pool of the same name.
+func (s *Server) putMachine(space, network string, m Machine) {
 	podName, link := m.Name, "net1"
 	if m.IsVM {
 		podName, link = "virt-launcher-"+m.Name, LinkOfLAN
 	}
 	pod := newPod(podName, "n0", "", func(p *corev1.Pod) {
 		p.Status.Phase, p.Annotations = corev1.PodRunning, map[string]string{
-			multus.NetworksKey: fmt.Sprintf(`[{"name":"lan","interface":%q,"mac":%q}]`, link, m.MAC),
-			multus.StatusKey:   fmt.Sprintf(`[{"name":"shop/lan","interface":%q,"mac":%q,"ips":[%q]}]`, link, m.ReportedMAC, m.IP),
+			multus.NetworksKey: fmt.Sprintf(`[{"name":%q,"interface":%q,"mac":%q}]`, network, link, m.MAC),
+			multus.StatusKey:   fmt.Sprintf(`[{"name":"shop/%s","interface":%q,"mac":%q,"ips":[%q]}]`, network, link, m.ReportedMAC, m.IP),
 		}
 		for key, value := range m.Annotations {
 			p.Annotations[key] = value
 		}
 	})
-	line := strings.NewReplacer("net=net", "net=lan", "eth0", link).Replace(podLine(0, podName, "n0"))
+	line := strings.NewReplacer("net=net", "net="+network, "eth0", link).Replace(podLine(0, podName, "n0"))
 	if m.IsVM {
-		s.putVMObjects(m, pod)
+		s.putVMObjects(network, m, pod)
 		line = strings.Replace(line, "type=workload", fmt.Sprintf("type=vm vm=%s vmuid=vm-%[1]s vmi=vmi-%[1]s", m.Name), 1)
 	}
 	if m.IsStopped {
@@ -70,17 +73,17 @@ func (s *Server) PutMachine(m Machine) {
 		s.Put(pod)
 	}
 	if m.IP != "" {
-		s.putBlock("", "lan", m.IP+"/32", block.Host("n0"), line)
+		s.putBlock(space, network, m.IP+"/32", block.Host("n0"), line)
 	}
 }
 
 // putVMObjects stores the VirtualMachine and its instance, and makes pod their launcher.
-func (s *Server) putVMObjects(m Machine, pod *corev1.Pod) {
+func (s *Server) putVMObjects(network string, m Machine, pod *corev1.Pod) {
 	var annotations []string
 	for key, value := range m.Annotations {
 		annotations = append(annotations, fmt.Sprintf("%q: %q", key, value))
 	}
-	spec := fmt.Sprintf(`{networks: [{name: lan, multus: {networkName: lan}}], domain: {devices: {interfaces: [{name: lan, bridge: {}, macAddress: %q}]}}}`, m.MAC)
+	spec := fmt.Sprintf(`{networks: [{name: lan, multus: {networkName: %s}}], domain: {devices: {interfaces: [{name: lan, bridge: {}, macAddress: %q}]}}}`, network, m.MAC)
 	s.PutYAML(fmt.Sprintf(`apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: shop, name: %s, uid: vm-%[1]s},
 		spec: {template: {metadata: {annotations: {%s}}, spec: %s}}`, m.Name, strings.Join(annotations, ", "), spec))
 	if m.IsStopped {
@@ -93,4 +96,16 @@ func (s *Server) putVMObjects(m Machine, pod *corev1.Pod) {
 	pod.Labels, pod.OwnerReferences = launcher.Labels, launcher.OwnerReferences
 	pod.Labels[guest.InstanceLabel] = "vmi-" + m.Name
 	pod.OwnerReferences[0].Name, pod.OwnerReferences[0].UID = m.Name, types.UID("vmi-"+m.Name)
+}
+
+// PutGuestInSpace adds a running VM whose network and pool 10.80.0.0/24 are named after an address space. It has 10.80.0.100 there.
+// A stopped one has no record.
+func (s *Server) PutGuestInSpace(space string, m Machine) {
+	s.putPool(space, "10.80.0.0/24", pool.Spec{BlockSize: 32, AssignmentMode: pool.Manual, AddressSpace: space})
+	s.PutBridge(space, fmt.Sprintf(`"ipam":{"type":"allod","addressSpace":%q,"ipv4Pools":[%[1]q]}`, space))
+	m.IsVM, m.IP = true, ""
+	if !m.IsStopped {
+		m.IP = "10.80.0.100"
+	}
+	s.putMachine(space, space, m)
 }
