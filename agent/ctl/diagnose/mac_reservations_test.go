@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/ipam/pool"
 )
 
 const guestMAC = "02:00:00:00:00:0a"
@@ -90,16 +91,19 @@ func TestIPThatDiffersFromItsReservation(t *testing.T) {
 		"both families differ":         {reserved: `10.1.0.31, "fd00:1::31"`, want: restart + db},
 		"it has the second of two":     {reserved: "10.1.0.31, 10.1.0.100", want: restart + db},
 		"the broadcast address":        {reserved: "10.1.0.255", want: blocked + db},
-		"a typo":                       {reserved: "10.9.0.40", want: outside + db},
-		"the network has moved":        {reserved: "10.1.0.100", change: toOtherPool, want: outside + db},
-		"the network's pool is gone":   {reserved: "10.1.0.31", change: func(s lanSite) { s.PutBridge("lan", `"ipam":{"type":"allod","ipv4Pools":["gone"]}`) }},
-		"the network is not Allod's":   {reserved: "10.1.0.31", change: func(s lanSite) { s.PutBridge("lan", `"ipam":{}`) }},
-		"a selected holder":            {reserved: "10.1.0.100", selector: "!team"},
-		"an excluded holder":           {reserved: "10.1.0.100", selector: "team=a", want: blocked + db},
-		"excluded, with another IP":    {reserved: "10.1.0.31", selector: "team=a", want: blocked + db},
-		"its instance runs":            {reserved: "10.1.0.31", change: instanceIs("phase: Running, nodeName: n0"), want: restart + db},
-		"the guest has left this pod":  {reserved: "10.1.0.31", change: instanceIs("phase: Running, nodeName: n1")},
-		"the guest has stopped":        {reserved: "10.1.0.31", change: instanceIs("phase: Succeeded, nodeName: n0")},
+		"a node's IP": {reserved: "10.1.0.31", want: blocked + db, change: func(s lanSite) {
+			s.PutYAML("apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: " + pool.ClusterReservation + "}, spec: {reservedCIDRs: [10.1.0.30/31]}")
+		}},
+		"a typo":                      {reserved: "10.9.0.40", want: outside + db},
+		"the network has moved":       {reserved: "10.1.0.100", change: toOtherPool, want: outside + db},
+		"the network's pool is gone":  {reserved: "10.1.0.31", change: func(s lanSite) { s.PutBridge("lan", `"ipam":{"type":"allod","ipv4Pools":["gone"]}`) }},
+		"the network is not Allod's":  {reserved: "10.1.0.31", change: func(s lanSite) { s.PutBridge("lan", `"ipam":{}`) }},
+		"a selected holder":           {reserved: "10.1.0.100", selector: "!team"},
+		"an excluded holder":          {reserved: "10.1.0.100", selector: "team=a", want: blocked + db},
+		"excluded, with another IP":   {reserved: "10.1.0.31", selector: "team=a", want: blocked + db},
+		"its instance runs":           {reserved: "10.1.0.31", change: instanceIs("phase: Running, nodeName: n0"), want: restart + db},
+		"the guest has left this pod": {reserved: "10.1.0.31", change: instanceIs("phase: Running, nodeName: n1")},
+		"the guest has stopped":       {reserved: "10.1.0.31", change: instanceIs("phase: Succeeded, nodeName: n0")},
 		"the pod is ending": {reserved: "10.1.0.31", change: func(s lanSite) {
 			s.changeLauncher(func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) })
 		}},

@@ -73,6 +73,7 @@ func (f HealthFacts) readMachines(ctx context.Context, c *store.Cluster) (all []
 	}
 	places, namespaces := f.mapPlacesOfMachines(), map[string]kube.Meta{}
 	live := listedDefinitions{c.Reader, f.definitions.value}
+	reservations := nextstart.NewReservationIndex(f.snapshot.value)
 	f.networks = f.parseNetworks()
 	for _, m := range f.machines.value {
 		own := places[m.runtimeUID()]
@@ -99,7 +100,7 @@ func (f HealthFacts) readMachines(ctx context.Context, c *store.Cluster) (all []
 			namespaces[m.Namespace] = ns
 		}
 		node, _ := f.findNode(m.Meta.Node)
-		m.Records, m.NamespaceMeta, m.Node = f.snapshot.value, namespaces[m.Namespace], pool.Node{Name: node.name, Labels: node.labels}
+		m.Records, m.NamespaceMeta, m.Node = reservations.NarrowFor(m.Pod, own), namespaces[m.Namespace], pool.Node{Name: node.name, Labels: node.labels}
 		if report := f.reports.value[node.name]; report != nil && f.networkOf(report).IsServed() {
 			m.PodNetwork = new(f.networkOf(report).Request)
 		}

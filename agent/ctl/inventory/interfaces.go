@@ -93,7 +93,7 @@ func (r *reader) addPod(ctx context.Context, p *corev1.Pod, pod kube.PodState) {
 	if !r.q.isAsked(has, places) {
 		return
 	}
-	sources := r.sources.find(ctx, nextstart.Pod{Namespace: pod.Namespace, Name: pod.Name, Meta: pod.Meta}, has, places)
+	sources := r.sources.find(ctx, nextstart.Pod{Namespace: pod.Namespace, Name: pod.Name, Meta: pod.Meta}, places)
 	r.add(view.InterfaceRow{Namespace: pod.Namespace, Pod: pod.Name, State: describePhase(string(p.Status.Phase))}, has, places, sources)
 }
 
@@ -141,7 +141,7 @@ func (r *reader) addVM(ctx context.Context, name types.NamespacedName, vm store.
 	sources, withoutPod := map[record]choice.Source{}, slices.Clone(places)
 	addSources := func(podName string, meta kube.Meta, of guest.Spec, places []snapshot.Place) {
 		vmi := vmipam.Instance{UID: cmp.Or(vm.InstanceUID, vm.UID), MACs: of.MapMACs()}
-		maps.Copy(sources, r.sources.find(ctx, nextstart.Pod{Namespace: name.Namespace, Name: podName, Meta: meta, VMI: vmi}, has, places))
+		maps.Copy(sources, r.sources.find(ctx, nextstart.Pod{Namespace: name.Namespace, Name: podName, Meta: meta, VMI: vmi}, places))
 	}
 	for _, pod := range launchers {
 		isOfPod := func(at snapshot.Place) bool { return !pod.Terminal && pod.Is(at.Slot.Active.PodUID) }

@@ -63,7 +63,7 @@ func (f *sourceFinder) NetworkConfig(ctx context.Context, n multus.Network) (str
 
 // find returns the sources of a pod's places. It has none for an IP that a new start would not get, or whose source depends on
 // something that cannot be read.
-func (f *sourceFinder) find(ctx context.Context, pod nextstart.Pod, has nics, places []snapshot.Place) map[record]choice.Source {
+func (f *sourceFinder) find(ctx context.Context, pod nextstart.Pod, places []snapshot.Place) map[record]choice.Source {
 	if len(places) == 0 {
 		return nil
 	}
@@ -73,11 +73,7 @@ func (f *sourceFinder) find(ctx context.Context, pod nextstart.Pod, has nics, pl
 		f.fault = cmp.Or(f.fault, err)
 		return nil
 	}
-	var macs []string
-	for _, n := range has {
-		macs = append(macs, n.mac)
-	}
-	pod.Records = f.reservations.Narrow(macs, places)
+	pod.Records = f.reservations.NarrowFor(pod, places)
 	sources := map[record]choice.Source{}
 	for _, i := range pod.ReadInterfaces(ctx, f, pod.ReadNetworks(ctx, f), places) {
 		for _, at := range i.Places {

@@ -29,3 +29,12 @@ func TestNarrowKeepsOnlyWhatConcernsThePod(t *testing.T) {
 		t.Errorf("got %q of %+v, want %q", got, narrowed, want)
 	}
 }
+
+func TestNarrowKeepsTheCIDRsAroundThePodsIPs(t *testing.T) {
+	around, elsewhere := netip.MustParsePrefix("10.0.0.0/30"), netip.MustParsePrefix("10.0.1.0/30")
+	s := snapshot.Snapshot{Reservations: []pool.Reservation{{Name: "a", CIDRs: []netip.Prefix{around, elsewhere}}}}
+	got := NewReservationIndex(s).Narrow(nil, []snapshot.Place{{Addr: netip.MustParseAddr("10.0.0.2")}}).Reservations
+	if len(got) != 1 || got[0].Name != "a" || !slices.Equal(got[0].CIDRs, []netip.Prefix{around}) {
+		t.Errorf("got %+v", got)
+	}
+}
