@@ -78,3 +78,13 @@ func TestWhoHasReadsEachSpellingOfAMAC(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoHasShowsTheSpaceAndTheSelectorOfAReservation(t *testing.T) {
+	s := newOffice(t)
+	s.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms},
+		spec: {addressSpace: red, namespaceSelector: team=a, hosts: [{mac: "02:00:00:00:00:01", addresses: [10.80.0.41]}]}`)
+	out := strings.Join(strings.Fields(runWithFormat(t, s, "who-has 020000000001", "table")), " ")
+	if !strings.Contains(out, "10.80.0.41 in address space red") || !strings.Contains(out, "team=a") {
+		t.Error(out)
+	}
+}

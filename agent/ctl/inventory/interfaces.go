@@ -43,8 +43,8 @@ func (q Question) isAsked(has nics, places []snapshot.Place) bool {
 	return slices.ContainsFunc(places, func(at snapshot.Place) bool { return q.Addresses.Has(recordAt(at).Address) })
 }
 
-// add adds a row for each interface of an owner. of has the fields that they share.
-func (r *reader) add(of view.InterfaceRow, has nics, places []snapshot.Place, sources map[record]choice.Source) {
+// add adds a row for each interface of an owner. of has the fields that they share, and spaces is a result of readSpaces.
+func (r *reader) add(of view.InterfaceRow, has nics, places []snapshot.Place, sources map[record]choice.Source, spaces map[string]string) {
 	rows := map[nic]*view.InterfaceRow{}
 	findRow := func(n nic) *view.InterfaceRow {
 		if rows[n] == nil {
@@ -57,14 +57,29 @@ func (r *reader) add(of view.InterfaceRow, has nics, places []snapshot.Place, so
 		}
 		return rows[n]
 	}
-	for _, n := range has {
-		findRow(n)
+	for link, n := range has {
+		row := findRow(n)
+		if space, isKnown := spaces[link]; isKnown {
+			r.spaces[row] = space
+		}
 	}
 	for _, at := range places {
 		row := findRow(has[nextstart.LinkOf(at)])
 		row.Addresses = append(row.Addresses, view.InterfaceAddress{Address: at.Addr, AddressSpace: at.AddressSpace, Source: sources[recordAt(at)]})
-		r.byRecord[recordAt(at)] = row
+		r.byRecord[recordAt(at)], r.spaces[row] = row, at.AddressSpace
 	}
+}
+
+// readSpaces returns the address spaces of a pod's networks by their links, if a MAC address may be in several spaces.
+func (r *reader) readSpaces(ctx context.Context, pod kube.Meta) map[string]string {
+	if len(r.q.MACs) == 0 || len(r.finders) == 1 {
+		return nil
+	}
+	spaces := map[string]string{}
+	for _, n := range (nextstart.Pod{Meta: pod}).ReadNetworks(ctx, r.sources).Known {
+		spaces[n.IfName] = n.AddressSpace
+	}
+	return spaces
 }
 
 func (r *reader) takePlacesOfPod(pod kube.PodState) []snapshot.Place {
@@ -94,7 +109,7 @@ func (r *reader) addPod(ctx context.Context, p *corev1.Pod, pod kube.PodState) {
 		return
 	}
 	sources := r.sources.find(ctx, nextstart.Pod{Namespace: pod.Namespace, Name: pod.Name, Meta: pod.Meta}, places)
-	r.add(view.InterfaceRow{Namespace: pod.Namespace, Pod: pod.Name, State: describePhase(string(p.Status.Phase))}, has, places, sources)
+	r.add(view.InterfaceRow{Namespace: pod.Namespace, Pod: pod.Name, State: describePhase(string(p.Status.Phase))}, has, places, sources, r.readSpaces(ctx, pod.Meta))
 }
 
 // describePhase returns the state of a pod, or of the instance of a VM. Their phases have the same names.
@@ -151,5 +166,6 @@ func (r *reader) addVM(ctx context.Context, name types.NamespacedName, vm store.
 	if vm.UID != "" && (arePodsKnown || state == owners.VMStopped) {
 		addSources(name.Name, nextstart.PredictLauncher(name, vm.Template.Metadata, vm.Template.Spec, withoutPod), vm.Template.Spec, withoutPod)
 	}
-	r.add(view.InterfaceRow{Namespace: name.Namespace, VM: name.Name, State: state}, has, places, sources)
+	spaces := r.readSpaces(ctx, nextstart.PredictLauncher(name, vm.Template.Metadata, spec, nil))
+	r.add(view.InterfaceRow{Namespace: name.Namespace, VM: name.Name, State: state}, has, places, sources, spaces)
 }

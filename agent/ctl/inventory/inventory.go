@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/snapshot"
 )
 
@@ -45,9 +46,11 @@ type Inventory struct {
 	// Unknown says why some of it is missing, or is "".
 	Unknown string
 
-	byRecord map[record]*view.InterfaceRow
-	byMAC    map[string][]*view.InterfaceRow
-	hasAll   bool // the pods and VMs of all namespaces have been read
+	byRecord       map[record]*view.InterfaceRow
+	byMAC          map[string][]*view.InterfaceRow
+	spaces         map[*view.InterfaceRow]string // the address space of each interface for which that is known
+	namespaceMetas map[string]answer[kube.Meta]
+	hasAll         bool // the pods and VMs of all namespaces have been read
 }
 
 // Read answers q about the records in s. What cannot be read is unknown, so its only error is that of ctx.

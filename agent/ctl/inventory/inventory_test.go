@@ -80,13 +80,15 @@ func describeAddresses(t *testing.T, s *clustertest.Server) (map[string]string, 
 func describeHolders(t *testing.T, s *clustertest.Server) map[string]string {
 	records := readRecords(t, s)
 	var machines []Machine
-	for _, e := range pool.ListMACEntries(records.Reservations...) {
-		machines = append(machines, Machine{MACReservationRow: new(view.NewMACReservationRow(e, records.Pools))})
+	for _, space := range records.Spaces() {
+		for _, e := range pool.ListMACEntries(space.Reservations...) {
+			machines = append(machines, Machine{new(view.NewMACReservationRow(e, space))})
+		}
 	}
 	mustRead(t, s, records, AskAbout(machines)).AddHolders(records, machines)
 	got := map[string]string{}
 	for _, m := range machines {
-		got[shorten(m.Address.String())] = shorten(m.Holder + ", " + m.State + ", " + m.Remark)
+		got[m.AddressSpace+shorten(m.Address.String())] = shorten(m.Holder + ", " + m.State + ", " + m.Remark)
 	}
 	return got
 }
@@ -215,4 +217,38 @@ func TestRenamedInterfaceHasItsReservedIP(t *testing.T) {
 	s.PutBlock("lan", ip(1)+"/32", "0 allocated lan.shop-erp 5 type=vm net=lan pod=shop/ if=pod3e23e816003 vm=erp vmuid=vm-erp")
 	got, _ := describeAddresses(t, s)
 	expect(t, got, map[string]string{"1": "01 lan reserved"})
+}
+
+func reserve(s *clustertest.Server, name, fields, mac, addr string) {
+	s.PutYAML(fmt.Sprintf("apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: %s}, spec: {%s, hosts: [{mac: %q, addresses: [%s]}]}", name, fields, mac, addr))
+}
+
+func TestHolderIsOfTheSameAddressSpace(t *testing.T) {
+	s := newFleet(t, []int{1})
+	s.PutGuestInSpace("red", machine{Name: "r", MAC: mac(1)})
+	s.PutGuestInSpace("blue", machine{Name: "b", MAC: mac(1), IsStopped: true})
+	s.PutGuestInSpace("green", machine{Name: "g", MAC: mac(2), IsStopped: true})
+	reserve(s, "red", "addressSpace: red", mac(1), "10.80.0.100")
+	reserve(s, "blue", "addressSpace: blue", mac(1), "10.80.0.100")
+	reserve(s, "green", `addressSpace: ""`, mac(2), "10.80.0.2")
+	expect(t, describeHolders(t, s), map[string]string{
+		"1": ", absent, ", "red10.80.0.100": "VM r, running, ", "blue10.80.0.100": "VM b, stopped, does not have this IP",
+		"10.80.0.2": "VM g, stopped, does not have this IP",
+	})
+}
+
+func TestHolderInAnExcludedNamespace(t *testing.T) {
+	const excluded = "the namespaceSelector excludes its namespace"
+	s := newFleet(t, nil, machine{Name: "copy", IsVM: true, IsStopped: true, MAC: mac(1)}, machine{Name: "early", IsVM: true, IsStopped: true, MAC: mac(2), IP: ip(2)},
+		machine{Name: "clone", IsVM: true, IsStopped: true, MAC: mac(3)})
+	s.PutYAML("apiVersion: v1, kind: Namespace, metadata: {name: zoo, labels: {team: a}}")
+	s.PutYAML(`apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: zoo, name: real, uid: real},
+		spec: {template: {spec: {networks: [{name: lan, multus: {networkName: shop/lan}}], domain: {devices: {interfaces: [{name: lan, macAddress: "` + mac(3) + `"}]}}}}}`)
+	for n := 1; n <= 3; n++ {
+		reserve(s, fmt.Sprint("r", n), "namespaceSelector: team=a", mac(n), ip(n))
+	}
+	expect(t, describeHolders(t, s), map[string]string{
+		"1": "VM copy, stopped, does not have this IP; " + excluded, "2": "VM early, stopped, " + excluded,
+		"3": "VM zoo/real, stopped, does not have this IP; the reserved MAC address is set on VM clone",
+	})
 }

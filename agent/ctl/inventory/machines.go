@@ -13,21 +13,19 @@ import (
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // This file finds the holders of MAC reservations.
 
-// Machine is one IP of a MAC reservation in an address space.
-type Machine struct {
-	*view.MACReservationRow
-	Space string
-}
+// Machine is one IP of a MAC reservation.
+type Machine struct{ *view.MACReservationRow }
 
 // AskAbout returns the question for [Inventory.AddHolders].
 func AskAbout(machines []Machine) Question {
 	q := Question{Addresses: sets.New[Address](), MACs: sets.New[string]()}
 	for _, m := range machines {
-		q.Addresses.Insert(Address{m.Space, m.Address})
+		q.Addresses.Insert(Address{m.AddressSpace, m.Address})
 		q.MACs.Insert(m.MAC)
 	}
 	return q
@@ -37,8 +35,8 @@ func AskAbout(machines []Machine) Question {
 func (inv Inventory) AddHolders(s snapshot.Snapshot, machines []Machine) {
 	finders := newFinders(s)
 	for _, m := range machines {
-		places := finders[m.Space].Find(m.Address)
-		interfaces, isComplete := inv.ListInterfaces(m.MAC)
+		places := finders[m.AddressSpace].Find(m.Address)
+		interfaces, isComplete := inv.listCandidates(m), inv.hasAll
 		var held view.InterfaceRow // zero unless the holder exists
 		switch i := slices.IndexFunc(places, func(at snapshot.Place) bool { return at.Slot.State == block.Allocated }); {
 		case i >= 0:
@@ -55,9 +53,38 @@ func (inv Inventory) AddHolders(s snapshot.Snapshot, machines []Machine) {
 		default:
 			m.State = owners.VMUnknown
 		}
+		if inv.isExcluded(m, held) {
+			m.addRemark("the namespaceSelector excludes its namespace")
+		}
 		m.noteOthers(held, interfaces)
 	}
 }
+
+// listCandidates returns the interfaces with the machine's MAC address, those in excluded namespaces last. It leaves out other
+// address spaces, whose tenants may use the same MAC address, unless the reservation seems to lack its addressSpace.
+func (inv Inventory) listCandidates(m Machine) []view.InterfaceRow {
+	var selected, excluded []view.InterfaceRow
+	mayLackSpace := m.AddressSpace == "" && m.Pool == ""
+	for _, i := range inv.byMAC[m.MAC] {
+		switch space, isKnown := inv.spaces[i]; {
+		case isKnown && space != m.AddressSpace && !mayLackSpace:
+		case inv.isExcluded(m, *i):
+			excluded = append(excluded, *i)
+		default:
+			selected = append(selected, *i)
+		}
+	}
+	return append(selected, excluded...)
+}
+
+// isExcluded reports whether the namespace of an interface has been read, and the machine's reservation does not select it.
+func (inv Inventory) isExcluded(m Machine, i view.InterfaceRow) bool {
+	ns, isRead := inv.namespaceMetas[i.Namespace]
+	e := pool.MACEntry{NamespaceSelector: m.NamespaceSelector}
+	return isRead && ns.err == nil && e.ExcludesNamespace(pool.Namespace{Name: i.Namespace, Labels: ns.value.Labels}) != ""
+}
+
+func (m Machine) addRemark(text string) { m.Remark = strings.TrimPrefix(m.Remark+"; "+text, "; ") }
 
 // setOwner makes the owner of the IP the holder, and returns its interface. A Service, or a machine outside the cluster,
 // has no state.
@@ -85,6 +112,6 @@ func (m Machine) noteOthers(held view.InterfaceRow, interfaces []view.InterfaceR
 		}
 	}
 	if len(names) > 0 {
-		m.Remark = strings.TrimPrefix(m.Remark+"; the reserved MAC address is set on "+plaintext.FirstFew(slices.Compact(names)), "; ")
+		m.addRemark("the reserved MAC address is set on " + plaintext.FirstFew(slices.Compact(names)))
 	}
 }

@@ -94,6 +94,7 @@ func newReader(c *store.Cluster, s snapshot.Snapshot, q Question) *reader {
 	}
 	r.namespaces, r.isWide = sets.List(namespaces), len(q.MACs) > 0 || len(namespaces) > maxNamespaces
 	r.sources = newSourceFinder(c, s, r.isWide)
+	r.spaces, r.namespaceMetas = map[*view.InterfaceRow]string{}, r.sources.namespaces
 	return r
 }
 
@@ -162,7 +163,7 @@ func (r *reader) read(ctx context.Context) {
 
 	for name, pods := range launchers { // Without persistence, an IP belongs to the launcher, whose VM may be unknown.
 		for _, pod := range pods {
-			r.add(view.InterfaceRow{Namespace: name.Namespace, Pod: pod.Name, State: owners.VMUnknown}, nil, r.takePlacesOfPod(pod), nil)
+			r.add(view.InterfaceRow{Namespace: name.Namespace, Pod: pod.Name, State: owners.VMUnknown}, nil, r.takePlacesOfPod(pod), nil, nil)
 		}
 	}
 	for name := range r.records {

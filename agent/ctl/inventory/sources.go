@@ -64,13 +64,13 @@ func (f *sourceFinder) NetworkConfig(ctx context.Context, n multus.Network) (str
 // find returns the sources of a pod's places. It has none for an IP that a new start would not get, or whose source depends on
 // something that cannot be read.
 func (f *sourceFinder) find(ctx context.Context, pod nextstart.Pod, places []snapshot.Place) map[record]choice.Source {
-	if len(places) == 0 {
-		return nil
-	}
 	var err error
 	pod.NamespaceMeta, err = readOnce(f.namespaces, pod.Namespace, func() (kube.Meta, error) { return f.c.Reader.Namespace(ctx, pod.Namespace) })
 	if err != nil {
 		f.fault = cmp.Or(f.fault, err)
+		return nil
+	}
+	if len(places) == 0 { // The selectors of reservations need the namespace all the same.
 		return nil
 	}
 	pod.Records = f.reservations.NarrowFor(pod, places)

@@ -56,7 +56,7 @@ func addHolders(cmd *cobra.Command, st store.Store, s snapshot.Snapshot, reserva
 	var machines []inventory.Machine
 	for _, r := range reservations {
 		for i := range r.Hosts {
-			machines = append(machines, inventory.Machine{MACReservationRow: &r.Hosts[i], Space: r.AddressSpace})
+			machines = append(machines, inventory.Machine{MACReservationRow: &r.Hosts[i]})
 		}
 	}
 	if len(machines) == 0 {

@@ -62,7 +62,7 @@ func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow
 			row.ReservedCIDRs = append(row.ReservedCIDRs, c.String())
 		}
 		for _, host := range pool.ListMACEntries(r) {
-			row.Hosts = append(row.Hosts, view.NewMACReservationRow(host, s.Pools))
+			row.Hosts = append(row.Hosts, view.NewMACReservationRow(host, s))
 		}
 		prefixes := r.Prefixes()
 		row.isSuperseded = slices.ContainsFunc(allPools, r.IsSupersededBy)

@@ -41,14 +41,13 @@ func addMACs(ctx context.Context, list *view.HolderList, st store.Store, s snaps
 	for i, mac := range macs {
 		row := &rows[i]
 		row.MAC = mac
-		var spaces []string // of each host
 		for _, space := range s.Spaces() {
 			for _, e := range pool.ListEntriesOfMAC(space.Reservations, mac) {
-				row.Hosts, spaces = append(row.Hosts, view.NewMACReservationRow(e, space.Pools)), append(spaces, space.AddressSpace)
+				row.Hosts = append(row.Hosts, view.NewMACReservationRow(e, space))
 			}
 		}
-		for n, space := range spaces {
-			machines = append(machines, inventory.Machine{MACReservationRow: &row.Hosts[n], Space: space})
+		for n := range row.Hosts {
+			machines = append(machines, inventory.Machine{MACReservationRow: &row.Hosts[n]})
 		}
 		for _, at := range s.WhereInAllSpaces(func(slot block.Slot) bool { return slot.IsForeign() && slot.Active.MAC == mac }) {
 			row.Probed = append(row.Probed, view.PlaceRow(s, at))

@@ -61,6 +61,9 @@ type MACReservationRow struct {
 	MAC         string     `json:"mac"`
 	Address     netip.Addr `json:"address"`
 	Pool        string     `json:"pool,omitempty"`
+
+	AddressSpace      string `json:"addressSpace,omitempty"`
+	NamespaceSelector string `json:"namespaceSelector,omitempty"`
 	// Holder is the owner of the address, or else a pod or VM with the MAC address. State is that of the holder, and
 	// [owners.VMAbsent] without one. Remark says how the cluster differs from the reservation.
 	Holder    string `json:"holder,omitempty"`
@@ -69,11 +72,11 @@ type MACReservationRow struct {
 	Remark    string `json:"remark,omitempty"`
 }
 
-// NewMACReservationRow returns the row of an entry. pools are those of its address space.
-func NewMACReservationRow(e pool.MACEntry, pools []pool.Pool) MACReservationRow {
-	row := MACReservationRow{Reservation: e.Reservation, Name: e.Name, MAC: e.MAC, Address: e.Addr}
-	if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(e.Addr) }); i >= 0 {
-		row.Pool = pools[i].Name
+// NewMACReservationRow returns the row of an entry. s is its address space.
+func NewMACReservationRow(e pool.MACEntry, s snapshot.Snapshot) MACReservationRow {
+	row := MACReservationRow{Reservation: e.Reservation, Name: e.Name, MAC: e.MAC, Address: e.Addr, AddressSpace: s.AddressSpace, NamespaceSelector: e.NamespaceSelector}
+	if i := slices.IndexFunc(s.Pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(e.Addr) }); i >= 0 {
+		row.Pool = s.Pools[i].Name
 	}
 	return row
 }
@@ -118,7 +121,7 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.addClosedBlock(s, at, j.Program)
 	}
 	for i, host := range pool.ListEntriesOfAddr(s.Reservations, at.Addr) {
-		r.Hosts = append(r.Hosts, NewMACReservationRow(host, s.Pools))
+		r.Hosts = append(r.Hosts, NewMACReservationRow(host, s))
 		if i == 0 && r.State == snapshot.StateReserved {
 			r.Why = whyFree
 		}

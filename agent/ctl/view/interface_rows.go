@@ -3,6 +3,7 @@
 package view
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -108,7 +109,10 @@ func (p paragraphs) writeMAC(r MACRow) {
 		p.writeDetail("Seen", "with "+HolderRow{AddressRow: a}.name()+", by a probe from node "+a.SeenFrom+" at "+a.Since)
 	}
 	for _, h := range r.Hosts {
-		text := h.Address.String() + output.Prefixed(" for ", h.Name) + " in IPReservation " + h.Reservation
+		text := h.Address.String() + output.InSpace(h.AddressSpace) + output.Prefixed(" for ", h.Name) + " in IPReservation " + h.Reservation
+		if h.NamespaceSelector != "" {
+			text += fmt.Sprintf(", only for namespaces that match %q", h.NamespaceSelector)
+		}
 		isHolder := func(i InterfaceRow) bool { return i.OwnerName() == h.Holder && i.State == h.State }
 		if h.Holder != "" && !slices.ContainsFunc(r.Interfaces, isHolder) {
 			text += "; it is allocated to " + h.Holder + output.Prefixed(", ", h.State)
