@@ -103,7 +103,7 @@ value. -o csv has these columns for a spreadsheet. -o netbox is CSV for the bulk
 NetBox: addresses as IP addresses, and pools, blocks and reservations as prefixes.
 
 "show addresses" has the MAC address, the INTERFACE as its user has named it, and the SOURCE
-of each IP: static, reserved, sticky, kept (by a VM) or automatic. A cell is empty if the
+of each IP: static, reserved, sticky or automatic (from the pool). A cell is empty if the
 cluster does not tell, and SOURCE also if a new start would not get that IP. Without -o, these
 columns appear if a VM or a MAC reservation has one of the IPs.
 

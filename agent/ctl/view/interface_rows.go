@@ -66,7 +66,7 @@ func (r AddressRow) SourceName() string {
 		if r.VM == "" {
 			return "sticky"
 		}
-		return "kept"
+		return "automatic" // Every VM keeps its IPs, so "kept" would not tell where this one came from.
 	}
 	return ""
 }
