@@ -298,7 +298,7 @@ func TestFirstStartOfAVM(t *testing.T) {
 		"a stopped VM has the IP":  {reserved: "10.1.0.21", hasOtherVM: true, want: []string{"VM shop/old has", no, "!" + promise}},
 		"a deleted VM has the IP":  {reserved: "10.1.0.21", want: []string{promise, yes, "!shop/old"}},
 		"an IP of another network": {reserved: "10.9.0.6", selector: "team=a", want: []string{promise, yes}},
-		"an unreadable network":    {reserved: "10.1.0.6", isForbidden: true, want: []string{unknown, "!" + excluded, "!" + promise}},
+		"an unreadable network":    {reserved: "10.1.0.6", isForbidden: true, want: []string{unknown, "this account may not read", "!" + excluded, "!" + promise}},
 		"unreadable, and excluded": {reserved: "10.1.0.6", selector: "team=a", isForbidden: true, want: []string{unknown, excluded, "!" + promise}},
 	} {
 		t.Run(name, func(t *testing.T) {

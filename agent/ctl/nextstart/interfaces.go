@@ -82,7 +82,7 @@ func (p Pod) ReadAllInterfaces(ctx context.Context, live podrequest.LiveReader, 
 	}
 	for _, link := range p.listLinks() {
 		if networks.Err != nil && !slices.ContainsFunc(all, func(i Interface) bool { return i.Request.Sent.IfName == link }) {
-			i := Interface{IsAssumed: true, WhyUnknown: "its network cannot be read: " + output.OneLine(networks.Err)}
+			i := Interface{IsAssumed: true, WhyUnknown: networks.describeErr()}
 			i.Request.Sent.IfName = link
 			all = append(all, i)
 		}
@@ -116,7 +116,7 @@ func (p Pod) listInterfaces(networks Networks, places []snapshot.Place) (all []I
 			continue // A record from the pod's status may have the IP of another plugin.
 		}
 		if i.IsAssumed && store.IsForbidden(networks.Err) {
-			i.WhyUnknown = "this account may not read the NetworkAttachmentDefinitions of its networks"
+			i.WhyUnknown = networks.describeErr()
 		}
 		all = append(all, i)
 	}
@@ -191,6 +191,13 @@ func (p Pod) lacksLabelsFor(i Interface) bool {
 type Networks struct {
 	Known []agentapi.AddRequest // what the plugin sends for each interface
 	Err   error                 // why the configuration of others is unknown
+}
+
+func (n Networks) describeErr() string {
+	if store.IsForbidden(n.Err) {
+		return "this account may not read the NetworkAttachmentDefinitions of its networks"
+	}
+	return "its networks cannot be read: " + output.OneLine(n.Err)
 }
 
 // ReadNetworks reads the configurations of the pod's networks.
