@@ -33,7 +33,7 @@ func readReservationFindings(ctx context.Context, c *store.Cluster, s snapshot.S
 				`To keep such a VM, stop it, give it another MAC address, and run "%s"`, buildRelease(holder))
 		}
 		if holder.IsUnsure {
-			f.Severity, f.Why = audit.SeverityNotice, "a VM or pod with this MAC address has to wait until that owner gives the IP up. It need not wait for the grace period of a deleted VM"
+			f.Severity, f.Why = audit.SeverityNotice, "until that owner gives the IP up, no other VM or pod with this MAC address can start on that network"
 		}
 		found = append(found, f)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/ipam/block"
 )
 
 func TestOtherHoldersOfReservedIPs(t *testing.T) {
@@ -37,9 +38,10 @@ func TestOtherHoldersOfReservedIPs(t *testing.T) {
 		"a pod without one":          {ofPod, pod(""), audit.SeverityProblem, "shop/app"},
 		"another VM":                 {ofVM, kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(other) + "}}", audit.SeverityProblem, other},
 		"an unplugged interface":     {ofVM, kubevirt + "kind: VirtualMachine", audit.SeverityNotice, "shop/app"},
-		"a deleted VM":               {ofVM, "", audit.SeverityNotice, "shop/app"},
-		"a VM that is being deleted": {ofVM, deleting + "kind: VirtualMachine, spec: {template: {spec: " + guest(other) + "}}", audit.SeverityNotice, "shop/app"},
-		"such an instance":           {ofVM, deleting + "kind: VirtualMachineInstance, spec: " + guest(other), audit.SeverityNotice, "shop/app"},
+		"a deleted VM":               {record: ofVM},
+		"a deleted VM with a claim":  {ofVM + " keeper=" + block.ClaimKind + "/app", "", audit.SeverityNotice, "shop/app"},
+		"a VM that is being deleted": {record: ofVM, object: deleting + "kind: VirtualMachine, spec: {template: {spec: " + guest(other) + "}}"},
+		"such an instance":           {record: ofVM, object: deleting + "kind: VirtualMachineInstance, spec: " + guest(other)},
 		"a tunnel":                   {"type=vxlanTunnelAddress node=n0", "", audit.SeverityProblem, "n0"},
 	} {
 		t.Run(name, func(t *testing.T) {

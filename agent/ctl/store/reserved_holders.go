@@ -90,7 +90,7 @@ func judgeHolder(e pool.MACEntry, slot block.Slot, has interfaces, exclusion str
 	case name == "": // a Service, or a node's tunnel
 	case exclusion != "":
 		other.What, other.IsExcluded = other.What+", although "+exclusion, true
-	case slices.Contains(has.macs, e.MAC), !has.exists && !slot.Outlives():
+	case slices.Contains(has.macs, e.MAC), !has.exists && slot.Keeper() == "": // The machine takes the IP of a deleted VM over.
 		return OtherHolder{}, false
 	case !has.exists || isUnplugged:
 		other.What, other.IsUnsure = other.What+", for an interface that does not exist now", true
