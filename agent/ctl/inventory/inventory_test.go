@@ -248,7 +248,7 @@ func TestHolderInAnExcludedNamespace(t *testing.T) {
 		reserve(s, fmt.Sprint("r", n), "namespaceSelector: team=a", mac(n), ip(n))
 	}
 	expect(t, describeHolders(t, s), map[string]string{
-		"1": "VM copy, stopped, does not have this IP; " + excluded, "2": "VM early, stopped, " + excluded,
-		"3": "VM zoo/real, stopped, does not have this IP; the reserved MAC address is set on VM clone",
+		"1": ", absent, the reserved MAC address is set on VM copy (in an excluded namespace)", "2": "VM early, stopped, " + excluded,
+		"3": "VM zoo/real, stopped, does not have this IP; the reserved MAC address is set on VM clone (in an excluded namespace)",
 	})
 }

@@ -41,7 +41,7 @@ func (inv Inventory) AddHolders(s snapshot.Snapshot, machines []Machine) {
 		switch i := slices.IndexFunc(places, func(at snapshot.Place) bool { return at.Slot.State == block.Allocated }); {
 		case i >= 0:
 			held = inv.setOwner(m, view.PlaceRow(s, places[i]))
-		case len(interfaces) > 0:
+		case len(interfaces) > 0 && !inv.isExcluded(m, interfaces[0]): // A copy that cannot start is not the machine.
 			held = interfaces[0]
 			m.Holder, m.Namespace, m.State = held.OwnerName(), held.Namespace, held.State
 			m.Remark = "does not have this IP"
@@ -56,7 +56,7 @@ func (inv Inventory) AddHolders(s snapshot.Snapshot, machines []Machine) {
 		if inv.isExcluded(m, held) {
 			m.addRemark("the namespaceSelector excludes its namespace")
 		}
-		m.noteOthers(held, interfaces)
+		inv.noteOthers(m, held, interfaces)
 	}
 }
 
@@ -104,10 +104,14 @@ func (inv Inventory) setOwner(m Machine, row view.AddressRow) view.InterfaceRow 
 }
 
 // noteOthers names the pods and VMs that have the machine's MAC address, and are not its holder.
-func (m Machine) noteOthers(held view.InterfaceRow, interfaces []view.InterfaceRow) {
+func (inv Inventory) noteOthers(m Machine, held view.InterfaceRow, interfaces []view.InterfaceRow) {
 	var names []string
 	for _, i := range interfaces {
-		if i.OwnerName() != held.OwnerName() {
+		switch {
+		case i.OwnerName() == held.OwnerName():
+		case inv.isExcluded(m, i):
+			names = append(names, i.OwnerName()+" (in an excluded namespace)")
+		default:
 			names = append(names, i.OwnerName())
 		}
 	}
