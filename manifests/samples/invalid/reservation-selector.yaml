@@ -1,5 +1,5 @@
 # Rule: a selector has the syntax of Kubernetes
-# API server: not a label selector; separate requirements with commas
+# API server: separate requirements with commas
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPReservation
 metadata:
