@@ -301,7 +301,7 @@ var refusals = []readCase{
 	{name: "two known titles of IPs", file: "MAC|IP|Address\nM1||@5", want: "line 1 seems to be a header"},
 	{name: "a header in a comment", file: "# VM MAC IP Gateway\ndb M1 dhcp @1", want: "line 1 seems to be a header"},
 	{name: "a second table", file: "MAC IP\nM1 @31\nMAC Peer\nM2 @5", want: "line 3 seems to be a header"},
-	{name: "a header in another language", file: "Naam;Kaart;Adres;Standaardgateway\ndb;M1;;@1", want: "--ip-column"},
+	{name: "a header in another language", file: "Naam;Kaart;Nummer;Standaardgateway\ndb;M1;;@1", want: "--ip-column"},
 	{name: "a word before all IPs", file: "10 M1 remote @5\n10 M2 remote @6", want: `"remote"`},
 	{name: "words before the only IP", file: "M1 dev vxlan10 dst @5 self", want: `"dst"`},
 	{name: "a subnet and its gateway", file: "M1 @0/24 @1", want: "line 1 has several"},
