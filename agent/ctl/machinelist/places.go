@@ -12,7 +12,7 @@ import (
 
 // Outside a table that is read by its columns, an IP is the machine's if it has a known label. An IP without a label counts
 // only if nothing says what else it may be: it has no unknown header above it and no word before it that all lines repeat,
-// and it stands where the other machines have theirs. So a word that these lists lack causes a refusal, and no wrong IP.
+// and it stands where the other machines have theirs. So a title that these lists lack causes a refusal.
 
 // plainTitles are the titles of columns without IPs, besides macTitles. They cover arp, also Cisco's, virsh and dhcp-lease-list.
 var plainTitles = []string{
