@@ -47,6 +47,10 @@ func TestSettingsOfARunningGuest(t *testing.T) {
 			gotGateway("10.1.0.1")(s, p)
 			p.Labels["kubevirt.io/migrationJobUID"] = "m"
 		}, []string{"gateway 10.1.0.1 (as of the last migration", `"hasMigrated": true`}},
+		"another gateway after a migration": {func(s lanStage, p *corev1.Pod) {
+			gotGateway("10.1.0.254")(s, p)
+			p.Labels["kubevirt.io/migrationJobUID"] = "m"
+		}, []string{"has got the gateway 10.1.0.254 (as of the last migration", restart}},
 		"its own DNS servers": {hasDNS(corev1.DNSNone), []string{"DNS servers: 10.1.0.2, 10.1.0.3", "!inheritedFrom", "!" + clusterDNS}},
 		"the cluster's first": {hasDNS(corev1.DNSClusterFirst), []string{"DNS servers: the cluster's, 10.1.0.2", `"inheritedFrom": "cluster"`, clusterDNS}},
 		"the node's first":    {hasDNS(corev1.DNSDefault), []string{`"inheritedFrom": "node"`, "!" + clusterDNS}},
