@@ -19,11 +19,15 @@ var errMayNot = errors.New("may not write blocks")
 type refusing struct {
 	datastore.Table[netip.Prefix, block.Block]
 	writes, lose int
+	isBusy       bool
 }
 
 func (r *refusing) refuse() (blockEntry, error) {
 	if r.writes++; r.writes <= r.lose {
 		return blockEntry{}, errors.New("connection lost")
+	}
+	if r.isBusy {
+		return blockEntry{}, errors.Join(datastore.ErrBusy, errMayNot)
 	}
 	return blockEntry{}, datastore.Refused(errMayNot)
 }
@@ -40,8 +44,12 @@ func TestRefusedWriteIsDefinite(t *testing.T) {
 	for name, tt := range map[string]struct {
 		warm    bool // the host has a block
 		lose    int
+		isBusy  bool
 		unknown bool
 	}{
+		"throttled update":        {warm: true, isBusy: true},
+		"throttled create":        {isBusy: true},
+		"throttled fence":         {warm: true, lose: 1, isBusy: true, unknown: true},
 		"update":                  {warm: true},
 		"create":                  {},
 		"update after a lost one": {warm: true, lose: 1, unknown: true},
@@ -54,7 +62,7 @@ func TestRefusedWriteIsDefinite(t *testing.T) {
 				w.mustAttach(pod("node-a", "u0", "c0"), 1, 0)
 			}
 			s := w.mem.Store()
-			blocks := &refusing{Table: s.Blocks, lose: tt.lose}
+			blocks := &refusing{Table: s.Blocks, lose: tt.lose, isBusy: tt.isBusy}
 			s.Blocks = blocks
 			_, err := New(s, Options{Clock: w.clock}).Attach(t.Context(), request(pod("node-a", "u1", "c1"), 1, 0))
 			if !errors.Is(err, errMayNot) || errors.Is(err, ErrUnknownOutcome) != tt.unknown {

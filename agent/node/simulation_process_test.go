@@ -162,6 +162,7 @@ const (
 	noMishap mishap = iota
 	losesRequest
 	losesReply
+	isThrottled // for longer than the caller repeats it
 	arrivesLate // after the caller has got an error
 	stalls      // the process stands still before it sends the request
 	mishaps
@@ -196,6 +197,8 @@ func (p *process) call(ctx context.Context, do func() error) error {
 		return ctx.Err()
 	case isCutOff, bad == losesRequest:
 		return memstore.ErrUnreachable
+	case bad == isThrottled:
+		return datastore.ErrBusy
 	case bad == arrivesLate:
 		w.running.Go(func() {
 			isOnItsWay := sleep(w.ctx, time.Millisecond+w.upTo(10*time.Second))

@@ -282,6 +282,7 @@ func TestJudge(t *testing.T) {
 		"success":       {nil, done},
 		"forbidden":     {forbidden(), refused},
 		"invalid":       {fmt.Errorf("DEL: %w", ipam.ErrInvalid), refused},
+		"throttled":     {fmt.Errorf("DEL: %w", datastore.ErrBusy), failed},
 		"newer format":  {datastore.Refused(errors.New("format 42")), refused},
 		"code 7":        {&agentapi.Error{Code: agentapi.CodeBadConfig}, refused},
 		"code 11":       {&agentapi.Error{Code: agentapi.CodeTryAgain}, failed},

@@ -385,7 +385,7 @@ func (t *blocks) Create(ctx context.Context, cidr netip.Prefix, b block.Block) (
 	switch {
 	case err == nil:
 		t.addWritten(e)
-	case errors.Is(err, datastore.ErrExists), errors.Is(err, datastore.ErrRefused): // nothing was written
+	case errors.Is(err, datastore.ErrExists), datastore.IsRejected(err): // nothing was written
 	default:
 		// The outcome is unknown, so the block may exist. Its affinity stays pending and keeps other nodes out.
 		t.invalidate()
@@ -408,7 +408,7 @@ func (t *blocks) Update(ctx context.Context, e blockEntry) (blockEntry, error) {
 		t.addDeleted(e.Key, began)
 	case errors.Is(err, datastore.ErrConflict):
 		t.setStatus(e, outdated)
-	case !errors.Is(err, datastore.ErrRefused):
+	case !datastore.IsRejected(err):
 		t.setStatus(e, unsettled)
 	}
 	return written, err

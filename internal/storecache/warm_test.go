@@ -206,6 +206,34 @@ func TestFrozenBlock(t *testing.T) {
 	}
 }
 
+// A throttled write has changed nothing, so the cache stays valid. A throttled fence is not given up (INV-7).
+func TestThrottledWrite(t *testing.T) {
+	r := newRig(t)
+	list, _ := r.known()
+	throttle := func(_ context.Context, op memstore.Op) error {
+		if op.Verb == memstore.Update || op.Verb == memstore.Create {
+			return datastore.ErrBusy
+		}
+		return nil
+	}
+	r.faults.Hook(throttle)
+	_, errUpdate := r.tables.Blocks.Update(t.Context(), list[0])
+	_, errCreate := r.tables.Blocks.Create(t.Context(), list[0].Key, list[0].Value)
+	if _, calls := r.known(); calls != 0 || !errors.Is(errUpdate, datastore.ErrBusy) || !errors.Is(errCreate, datastore.ErrBusy) {
+		t.Errorf("%d calls after %v and %v", calls, errUpdate, errCreate)
+	}
+
+	r.faults.Hook(nil)
+	r.faults.Plan(3, memstore.LateRequest)
+	if _, err := r.tables.Blocks.Update(t.Context(), list[0]); err == nil {
+		t.Fatal("the write was to get lost")
+	}
+	r.faults.Hook(throttle)
+	if _, err := r.tables.Blocks.List(t.Context(), datastore.Query{Node: node, MayBeStale: true}); !errors.Is(err, datastore.ErrBusy) {
+		t.Errorf("the cache answers while a lost write can still land: %v", err)
+	}
+}
+
 // If a read begins before a write and is answered after the write, the answer is ignored. The
 // same holds if the write released the node's last allocation in the block.
 func TestLateAnswerIsNotBelieved(t *testing.T) {

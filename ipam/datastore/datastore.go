@@ -28,7 +28,13 @@ var (
 	// again. The value is invalid or of a newer format, or the writer has no permission.
 	// ErrRefused marks an error that has the reason; see [Refused].
 	ErrRefused = errors.New("refused")
+	// ErrBusy means that the write was certainly not applied, because the server has turned it away for as long as
+	// the caller could wait. The same write may succeed later.
+	ErrBusy = errors.New("the API server is overloaded")
 )
+
+// IsRejected reports whether err is [ErrRefused] or [ErrBusy]. The write has changed nothing, and reading the object does not help.
+func IsRejected(err error) bool { return errors.Is(err, ErrRefused) || errors.Is(err, ErrBusy) }
 
 // ErrInterrupted ends a Watch when the server, or the connection to the server, is lost. The
 // next server may have another store, such as a restored backup (case D11), so the consumer

@@ -204,7 +204,7 @@ func (c ClusterEditor) writeAll(ctx context.Context, objects []v1alpha1.Object) 
 			continue
 		}
 		outcome, advice := "was not written", "remove the cause, and then apply the manifests"
-		if !errors.Is(err, datastore.ErrRefused) {
+		if !datastore.IsRejected(err) {
 			outcome, advice = "may have been written or not", "it is safe to apply the same manifests again"
 		}
 		text := fmt.Sprintf("%d of %d objects are written, %s %s", i, len(objects), store.RefOf(o), outcome)

@@ -8,8 +8,8 @@
 // # Calls
 //
 // Each method makes one call, with three exceptions: a LIST of several pages, an update that
-// changes nothing, and a watch (a LIST, then one WATCH after another). A write is never
-// repeated without the caller's knowledge.
+// changes nothing, and a watch (a LIST, then one WATCH after another). A write is
+// repeated only after the status 429, which says that the server has not handled it.
 //
 // # Writing
 //

@@ -97,6 +97,8 @@ func adviceFor(verb, resource string, err error) string {
 		return "; the installed CRDs are older than this field: upgrade Allod first"
 	case isTooLarge(err) && resource == v1alpha1.Resource(v1alpha1.KindReservation).Resource:
 		return "; the reservation is too large to be stored: split it into several, each with its own name"
+	case apierrors.IsTooManyRequests(err):
+		return "; if that lasts, look at the API server's flow control (API Priority and Fairness)"
 	case apierrors.IsUnauthorized(err):
 		return "; the credential is unknown or has expired: renew the token in the kubeconfig"
 	case apierrors.IsNotFound(err):

@@ -144,12 +144,11 @@ func (t poolStatus) patch(ctx context.Context, e poolEntry, subresource string, 
 	if subresource != "" {
 		r = r.SubResource(subresource)
 	}
-	res := r.MaxRetries(0).Body(body).Do(ctx)
-	if err := res.Error(); err != nil {
+	raw, err := doWrite(ctx, r.Body(body))
+	if err != nil {
 		return poolEntry{}, translateSubresourceError(verbPatch, t.codec.Kind, e.Key, subresource, err)
 	}
-	raw, err := res.Raw()
-	return t.decodeAnswer(verbPatch, e.Key, raw, err)
+	return t.decodeEntry(raw)
 }
 
 // planFinalizers returns the object's finalizers with ours replaced by want. It

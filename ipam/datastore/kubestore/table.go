@@ -14,7 +14,6 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
@@ -142,22 +141,6 @@ func NameOf(raw []byte) string {
 	return o.Metadata.Name
 }
 
-// doWrite is doRequest for a write. By default client-go repeats a call after an answer with Retry-After
-// and after a lost connection. That is turned off, because a second attempt would hide the outcome of
-// the first.
-func doWrite(ctx context.Context, r *rest.Request) ([]byte, error) {
-	return doRequest(ctx, r.MaxRetries(0).SetHeader("Content-Type", runtime.ContentTypeJSON))
-}
-
-// doRequest makes a call and returns the body of the answer. Writes must use doWrite.
-func doRequest(ctx context.Context, r *rest.Request) ([]byte, error) {
-	res := r.Do(ctx)
-	if err := res.Error(); err != nil {
-		return nil, err
-	}
-	return res.Raw()
-}
-
 // decodeAnswer turns the result of a call for one object into an entry. If the call has failed with err,
 // it returns that error, translated.
 func (t *table[K, V]) decodeAnswer(verb, name string, raw []byte, err error) (datastore.Entry[K, V], error) {
@@ -197,7 +180,7 @@ func (t *table[K, V]) Create(ctx context.Context, key K, v V) (datastore.Entry[K
 	if err != nil {
 		return datastore.Entry[K, V]{}, datastore.Refused(fmt.Errorf("%s %s: encode: %w", t.codec.Kind, name, err))
 	}
-	raw, err := doWrite(ctx, t.withValidation(t.api.Post()).Resource(t.resource).Body(body))
+	raw, err := doWrite(ctx, withJSON(t.withValidation(t.api.Post()).Resource(t.resource), body))
 	return t.decodeAnswer(verbCreate, name, raw, err)
 }
 
@@ -247,7 +230,7 @@ func (t *table[K, V]) put(ctx context.Context, o metav1.Object, from *origin, e 
 	if err != nil {
 		return datastore.Entry[K, V]{}, datastore.Refused(fmt.Errorf("%s %s: encode: %w", t.codec.Kind, name, err))
 	}
-	r := t.withValidation(t.api.Put()).Resource(t.resource).Name(name).Body(body)
+	r := withJSON(t.withValidation(t.api.Put()).Resource(t.resource).Name(name), body)
 	if t.codec.Stored != nil {
 		r = r.SetHeader("Accept", metadataOnly)
 	}
@@ -301,7 +284,7 @@ func (t *table[K, V]) Delete(ctx context.Context, e datastore.Entry[K, V]) error
 	if err != nil {
 		return err
 	}
-	answer, err := doWrite(ctx, t.api.Delete().Resource(t.resource).Name(name).Body(body))
+	answer, err := doWrite(ctx, withJSON(t.api.Delete().Resource(t.resource).Name(name), body))
 	if err != nil {
 		return t.translateError(verbDelete, name, err)
 	}

@@ -112,17 +112,13 @@ func parsed(t *testing.T, text string) (v any) {
 	return v
 }
 
-// INV-7: the store never repeats a write, and a write counts as not applied only if the answer
+// INV-7: the store repeats no write that the server may have handled, and a write counts as not applied only if the answer
 // says so.
 func TestOutcomesOfWrites(t *testing.T) {
 	for name, tt := range map[string]struct {
 		answer  func(http.ResponseWriter)
 		refused bool
 	}{
-		"overload, asking to come again": {func(w http.ResponseWriter) {
-			w.Header().Set("Retry-After", "0")
-			failure(w, http.StatusTooManyRequests, "TooManyRequests")
-		}, false},
 		"unavailable, asking to come again": {func(w http.ResponseWriter) {
 			w.Header().Set("Retry-After", "0")
 			failure(w, http.StatusServiceUnavailable, "ServiceUnavailable")

@@ -133,7 +133,7 @@ func compareAndSwap[K comparable, V any](
 			return written, nil
 		case errors.Is(err, datastore.ErrNotFound):
 			return *e, err
-		case errors.Is(err, datastore.ErrRefused):
+		case datastore.IsRejected(err):
 			return *e, joinLostWrite(lost, err)
 		case errors.Is(err, datastore.ErrConflict):
 			// The other write may be our own lost one, so its outcome stays unknown until a read tells.
@@ -191,9 +191,9 @@ func CreateOrUpdate[K comparable, V any](
 			switch {
 			case err == nil:
 				return e, nil
-			case errors.Is(err, datastore.ErrRefused) && lost == nil:
+			case datastore.IsRejected(err) && lost == nil:
 				return e, err
-			case errors.Is(err, datastore.ErrRefused):
+			case datastore.IsRejected(err):
 				refused = err
 			case !IsLostRace(err):
 				lost = err // The object may exist now. The read below tells, and a second creation is the fence.
