@@ -87,7 +87,10 @@ func (a *assigner) result() Assigned {
 	all := slices.Clone(a.kept)
 	for _, w := range a.taker.ListMade() {
 		for _, got := range w.Got {
-			all = append(all, Assignment{Addr: got.Addr, Block: w.Block.Key, BlockUID: w.Block.UID, Seq: got.Seq, Pool: w.Pool})
+			was, _ := w.Block.Value.Slot(got.Addr)
+			all = append(all, Assignment{
+				Addr: got.Addr, Block: w.Block.Key, BlockUID: w.Block.UID, Seq: got.Seq, Pool: w.Pool, HadRecentPod: a.hadRecentPod(was),
+			})
 		}
 	}
 	return a.req.Answer(a.decision, all)

@@ -115,6 +115,8 @@ type Assignment struct {
 	Pool     pool.Pool
 	// Source says why the request has got this address. It is empty for an address that was only looked up.
 	Source choice.Source
+	// HadRecentPod says that the address is sticky, and that another pod had it less than a minute before this request.
+	HadRecentPod bool
 }
 
 // Assigned are the addresses of one request.

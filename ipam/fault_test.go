@@ -346,6 +346,14 @@ func otherScenarios() []scenario {
 			}
 			return err
 		}},
+		{method: "BlockOf", name: "in use", setup: both, reads: true, run: func(w *world, c *Client) error {
+			addr := w.ledger[b.Attachment()][0]
+			got, err := c.BlockOf(w.t.Context(), addr)
+			if err == nil && !got.Contains(addr) {
+				return fmt.Errorf("block %s", got)
+			}
+			return err
+		}},
 		{method: "Ready", name: "a pool", setup: both, reads: true, run: func(w *world, c *Client) error {
 			return c.Ready(w.t.Context(), AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "node-a"}, Use: pool.UseWorkload})
 		}},

@@ -151,6 +151,12 @@ func (c *Client) assignmentsInCachedBlocks(
 	return out, nil
 }
 
+// BlockOf returns the block that has addr, or would have it. It returns ErrNotInPool if no pool contains addr.
+func (c *Client) BlockOf(ctx context.Context, addr netip.Addr) (netip.Prefix, error) {
+	_, _, cidr, err := c.store.FindBlock(ctx, addr)
+	return cidr, err
+}
+
 // Attributes are the record of one address.
 type Attributes struct {
 	block.Slot
@@ -161,7 +167,7 @@ type Attributes struct {
 // AssignmentAttributes returns the record of addr with its owner, or with its last owner while addr cools
 // down. It returns ErrNotAllocated if addr is free, and ErrNotInPool if no pool contains it.
 func (c *Client) AssignmentAttributes(ctx context.Context, addr netip.Addr) (Attributes, error) {
-	_, _, cidr, err := c.store.FindBlock(ctx, addr)
+	cidr, err := c.BlockOf(ctx, addr)
 	if err != nil {
 		return Attributes{}, fmt.Errorf("attributes of %s: %w", addr, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -166,6 +167,12 @@ func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Allocati
 // isHeldByOtherPod reports whether another pod has a sticky address, and has had no DEL.
 func (a *assigner) isHeldByOtherPod(h allocation) bool {
 	return h.slot.IsSticky() && !h.slot.Retained() && h.slot.Active.PodUID != a.req.Owner.PodUID
+}
+
+// hadRecentPod reports whether s is a sticky address that another pod has left within the last minute. The request's own pod
+// does not count: its last ADD may have failed because another machine has answered for the address.
+func (a *assigner) hadRecentPod(s block.Slot) bool {
+	return s.Retained() && s.Active.PodUID != a.req.Owner.PodUID && a.home.Store.Clock.Since(s.ChangedAt()).Abs() < time.Minute
 }
 
 // hasUncheckedPod reports whether another pod has got h since findStickyAnywhere checked the pods.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -361,6 +362,38 @@ func TestFaultSticky(t *testing.T) {
 					w.onlySticky("again", got...)
 				}
 			})
+		}
+	}
+}
+
+func TestStickyAddressHadRecentPod(t *testing.T) {
+	again := inSet("node-a", 1)
+	again.Owner.ContainerID = "again"
+	for name, tt := range map[string]struct {
+		next     AttachRequest
+		idle     time.Duration
+		lacksDEL bool
+		want     bool
+	}{
+		"the next pod":                  {next: inSet("node-a", 2), idle: 59 * time.Second, want: true},
+		"on another node":               {next: inSet("node-b", 2), want: true},
+		"a minute later":                {next: inSet("node-a", 2), idle: 61 * time.Second},
+		"after a clock that ran ahead":  {next: inSet("node-a", 2), idle: -time.Hour},
+		"the same pod, after a refusal": {next: again},
+		"the last pod had no DEL":       {next: displacing(inSet("node-b", 2)), lacksDEL: true},
+	} {
+		w, first := stickyWorld(t), inSet("node-a", 1)
+		if got, err := w.c.Attach(t.Context(), first); err != nil || got.V4[0].HadRecentPod {
+			t.Fatalf("the first pod: %+v, %v", got, err)
+		}
+		if !tt.lacksDEL {
+			w.clock.SetTime(w.clock.Now().Add(24 * time.Hour)) // The time counts from the DEL.
+			w.mustDetach(first.Owner)
+		}
+		w.clock.SetTime(w.clock.Now().Add(tt.idle))
+		got, err := w.c.Attach(t.Context(), tt.next)
+		if err != nil || got.V4[0].HadRecentPod != tt.want || got.V6[0].HadRecentPod != tt.want {
+			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
 }

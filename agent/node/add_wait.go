@@ -7,6 +7,7 @@ package node
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -15,8 +16,6 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/internal/rules/withheld"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -32,8 +31,6 @@ const (
 const (
 	// holderWaitLimit is for all holders of one ADD. A pod has 30 seconds to stop by default, and the plugin gives up after 90.
 	holderWaitLimit = 45 * time.Second
-	// holderPollPause is the time between two reads.
-	holderPollPause = 200 * time.Millisecond
 	// linkRemovalTime is what a main plugin gets to remove the holder's interface, which it does only after the release. Until
 	// then that interface answers a probe, and keeps macvlan and ipvlan from using its MAC address or its IP again.
 	linkRemovalTime = 100 * time.Millisecond
@@ -70,11 +67,15 @@ func (a *agentAdd) WaitForNewPool(ctx context.Context, err error) bool {
 
 // WaitForEndingHolder is for a fixed address whose holder is ending. An ADD that has waited in vain gets one more attempt, so that
 // its error is up to date.
-func (a *agentAdd) WaitForEndingHolder(ctx context.Context, refusal error) bool {
+func (a *agentAdd) WaitForEndingHolder(ctx context.Context, refusal error) (vacated []netip.Addr, isWanted bool) {
 	refused, isHeld := errors.AsType[*block.OccupiedError](refusal)
 	wait := &a.holderWait
-	if !isHeld || apiclient.IsOutage(refusal) || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) || !a.isEnding(ctx, refused.Hold) {
-		return false
+	if !isHeld || apiclient.IsOutage(refusal) || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) {
+		return nil, false
+	}
+	vacated, isEnding := a.readHolder(ctx, refused.Hold)
+	if !isEnding {
+		return nil, false
 	}
 	pod, holder := a.request.Pod, "pod "+refused.By.PodName()
 	if refused.IsOfVM {
@@ -86,80 +87,59 @@ func (a *agentAdd) WaitForEndingHolder(ctx context.Context, refusal error) bool 
 		wait.isReloadPending = a.backend.watchReload()
 	}
 	began := time.Now()
-	isWanted := a.awaitEnd(ctx, refused.Hold, began.Add(holderWaitLimit-wait.spent))
+	isWanted = a.awaitEnd(ctx, refused.Hold, holderWaitLimit-wait.spent)
 	wait.awaited, wait.spent = append(wait.awaited, refused.Hold), wait.spent+time.Since(began)
-	return isWanted
+	return vacated, isWanted
 }
 
-// isEnding reports whether the holder is a VM that is being deleted, or a pod that is being deleted, gone or finished, on a node
-// that can still stop it.
-func (a *agentAdd) isEnding(ctx context.Context, h block.Hold) bool {
+// readHolder reports whether the holder is a VM that is being deleted, or a pod that is being deleted, gone or finished, on a node
+// that can still stop it. It also returns the addresses that such a pod is known to have.
+func (a *agentAdd) readHolder(ctx context.Context, h block.Hold) (addrs []netip.Addr, isEnding bool) {
 	o := h.By
 	if o.PodUID == "" || o.Node == "" {
-		return h.IsOfVM
+		return nil, h.IsOfVM
 	}
 	ctx, cancel := a.backend.server.WithRequestTimeout(ctx)
 	defer cancel()
 	live := a.backend.cluster.live
 	pod, err := live.ReadPod(ctx, o.Namespace, o.Pod)
-	return err == nil && (!pod.Is(o.PodUID) || pod.Deleting || pod.Terminal) && live.ReadNode(ctx, o.Node) == owner.Present
+	isEnding = err == nil && (!pod.Is(o.PodUID) || pod.Deleting || pod.Terminal) && live.ReadNode(ctx, o.Node) == owner.Present
+	return append(listReportedAddrs(pod, o.PodUID), h.Addr), isEnding
 }
 
-// awaitEnd waits until h has ended, or until the deadline. It returns false as soon as no further attempt is wanted or can succeed.
-func (a *agentAdd) awaitEnd(ctx context.Context, h block.Hold, deadline time.Time) bool {
+// listReportedAddrs returns the addresses that a pod reports, or none if it has another UID.
+func listReportedAddrs(pod kube.PodState, uid string) (addrs []netip.Addr) {
+	if !pod.Is(uid) {
+		return nil
+	}
+	for _, r := range inuse.ListReports(pod) {
+		addrs = append(addrs, r.Addr)
+	}
+	return addrs
+}
+
+// awaitEnd waits until h has ended, or for the limit. It returns false as soon as no further attempt is wanted or can succeed.
+func (a *agentAdd) awaitEnd(ctx context.Context, h block.Hold, limit time.Duration) bool {
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	poll := a.pollRecord
+	if h.IsReport {
+		poll = a.pollReport
+	}
 	isPodDeleted := a.backend.watchDeletion(a.request.Pod.UID)
-	for time.Now().Before(deadline) {
-		if isPodDeleted() || a.hadDelMeanwhile() {
-			return false
-		}
+	for !isPodDeleted() && !a.hadDelMeanwhile() {
 		if a.holderWait.isReloadPending() {
 			a.space.log.InfoContext(ctx, "a pod stops waiting for its IP address, so that the container runtime can reload its CNI configuration", "addr", h.Addr)
 			return false
 		}
-		hasEnded, isKnown := a.hasEnded(ctx, h)
-		switch {
+		switch hasEnded, isKnown := poll(limited, h); {
 		case !isKnown:
-			return false
+			return limited.Err() != nil && ctx.Err() == nil
 		case hasEnded:
 			return a.backend.pause(ctx, linkRemovalTime)
-		case !a.backend.pause(ctx, min(holderPollPause, time.Until(deadline))):
-			return false
 		}
 	}
-	return true
-}
-
-// hasEnded finds out whether h has ended. For a pod that takes one read.
-func (a *agentAdd) hasEnded(ctx context.Context, h block.Hold) (hasEnded, isKnown bool) {
-	ctx, cancel := a.backend.server.WithRequestTimeout(ctx)
-	defer cancel()
-	unlock, err := a.backend.lockHost(ctx)
-	if err != nil {
-		return false, false
-	}
-	defer unlock()
-	if h.IsReport {
-		pod, err := a.backend.cluster.live.ReadPod(ctx, h.By.Namespace, h.By.Pod)
-		isOfAddress := func(r withheld.Report) bool { return r.Addr == h.Addr }
-		return !pod.Is(h.By.PodUID) || !slices.ContainsFunc(inuse.ListReports(pod), isOfAddress), err == nil
-	}
-	record, err := a.space.served.IPAM.AssignmentAttributes(ctx, h.Addr)
-	if err != nil && !errors.Is(err, ipam.ErrNotAllocated) {
-		return false, false
-	}
-	if h.IsOfVM && record.Active == h.By { // The IPAMClaim of a VM goes a moment after the VM.
-		vm, err := a.backend.cluster.live.ReadVMOf(ctx, h.Addr, record.Slot)
-		return vm != owner.Terminating && vm != owner.Waiting, err == nil
-	}
-	if slices.ContainsFunc(record.Sandboxes(), h.By.IsSamePodInterface) {
-		return false, true
-	}
-	isOnThisNode := func(o block.Owner) bool { return o.Node == a.space.node }
-	if a.space.pods.podLink == nil || slices.ContainsFunc(record.Sandboxes(), isOnThisNode) { // the route is then that of a faster successor
-		return true, true
-	}
-	link, err := a.space.pods.podLink(h.Addr) // see checkNoOldRoute
-	return link == "", err == nil
+	return false
 }
 
 // watchDeletion returns a function that reports whether a pod of this node is being deleted, or has gone. It makes no call.

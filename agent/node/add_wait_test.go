@@ -7,6 +7,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"os"
@@ -36,7 +37,8 @@ type move struct {
 	*wiredNode
 	old, next *corev1.Pod
 	holder    block.Owner
-	hangUp    context.CancelFunc // ends the call of the ADD
+	hangUp    context.CancelFunc   // ends the call of the ADD
+	order     *agentapi.ProbeOrder // of the ADD that has ended last
 }
 
 func onMove(t *testing.T, test func(m *move)) {
@@ -70,21 +72,24 @@ func (m *move) beginAdd() (result func() (time.Duration, error)) {
 	m.putPod(m.next)
 	_, err := m.cache.Namespace(m.t.Context(), "shop") // the first call waits for a watch that this API server lacks
 	m.must(err)
-	r := addOf("next", "next")
-	r.Pod.Name, r.HostMask = m.next.Name, true
+	r := addOf(string(m.next.UID), string(m.next.UID))
+	r.Pod.Name, r.HostMask, r.Probe = m.next.Name, true, &agentapi.ProbeReport{}
 	var ctx context.Context
 	ctx, m.hangUp = context.WithCancel(m.t.Context())
 	var took time.Duration
+	var reply agentapi.AddReply
 	done, agent := make(chan error, 1), m.agent
 	go func() {
 		began := time.Now()
-		_, err := agent.Add(ctx, r)
+		var err error
+		reply, err = agent.Add(ctx, r)
 		took = time.Since(began)
 		done <- err
 	}()
 	synctest.Wait()
 	return func() (time.Duration, error) {
 		err := <-done
+		m.order = reply.Probe
 		return took, err
 	}
 }
@@ -133,6 +138,9 @@ func TestAddWaitsForAnEndingHolder(t *testing.T) {
 				}
 				m.sendHoldersDel()
 				m.wantMoved(result, 4*time.Second)
+				if !m.order.IsBrief {
+					t.Errorf("the probe is a full one: %+v", m.order)
+				}
 			})
 		})
 	}
@@ -246,6 +254,60 @@ func TestWaitForAHolderThatNeverEnds(t *testing.T) {
 			t.Errorf("the metric has %.0f seconds", seconds)
 		}
 	})
+}
+
+func TestWaitingAddsShareTheirReads(t *testing.T) {
+	onMove(t, func(m *move) {
+		holderOf := func(i int) block.Owner {
+			return with(sandboxOwner(fmt.Sprint("old-", i)), func(o *block.Owner) { o.Node = "node-b" })
+		}
+		const waiters = 6
+		for i := range waiters {
+			m.book(fmt.Sprint("10.0.0.", 1+i), block.Workload, block.HandleID(fmt.Sprint("net.old-", i)), holderOf(i))
+		}
+		m.start()
+		var results []func() (time.Duration, error)
+		var hangUps []context.CancelFunc
+		for i := range waiters {
+			m.next = newPod(fmt.Sprint("next-", i))
+			m.next.Annotations[annotation.AddrsKey] = fmt.Sprint("10.0.0.", 1+i)
+			results, hangUps = append(results, m.beginAdd()), append(hangUps, m.hangUp)
+			<-time.After(7 * time.Millisecond)
+		}
+		hangUps[0]() // The others do not depend on the ADD that has started the poll.
+		var calls atomic.Int32
+		m.onCall(func(memstore.Op) error { calls.Add(1); return nil })
+		<-time.After(4 * time.Second)
+		if calls.Load() > 4*5 {
+			t.Errorf("%d calls in 4 seconds", calls.Load())
+		}
+		for i := range waiters {
+			m.holder = holderOf(i)
+			m.sendHoldersDel()
+		}
+		for i, result := range results {
+			if took, err := result(); (err != nil) != (i == 0) || took > 4500*time.Millisecond {
+				t.Errorf("ADD %d: %v after %s", i, err, took)
+			}
+		}
+	})
+}
+
+// The ADD waits for one address. Its other one is probed briefly only if the holder is known to have had it too.
+func TestProbeOfAnAddressThatWasNotAwaited(t *testing.T) {
+	for reported, isBrief := range map[string]bool{"10.0.0.6": true, "10.0.0.7": false} {
+		onMove(t, func(m *move) {
+			m.next.Annotations[annotation.AddrsKey] += ",10.0.0.6"
+			m.old.Status.PodIPs = []corev1.PodIP{{IP: reported}}
+			m.bookStatic()
+			result := m.beginAdd()
+			m.api.set(podPath(m.old.Name), nil)
+			m.sendHoldersDel()
+			if _, err := result(); err != nil || m.order.IsBrief != isBrief {
+				t.Errorf("the holder reports %s: %+v, %v", reported, m.order, err)
+			}
+		})
+	}
 }
 
 func (n *wiredNode) sumAssignSeconds() (sum float64) {

@@ -121,12 +121,19 @@ type judge struct {
 	excused         map[place]time.Time // when two pods have last had each address under an exception
 	givenUpAt       map[place]time.Time // since when the pod of a retained address has run on the renamed network
 	answered        map[place]bool      // a machine has answered a probe for each
+	usedUntil       map[place]time.Time // when an interface has last lost each address
 	violation       *violation
 }
 
 // end notes that a sandbox has lost an interface, or with "" its network namespace.
 func (l *judge) end(s *sandbox, ifName string) {
-	l.uses = slices.DeleteFunc(l.uses, func(u *use) bool { return u.sandbox == s && (ifName == "" || u.ifName == ifName) })
+	l.uses = slices.DeleteFunc(l.uses, func(u *use) bool {
+		isEnded := u.sandbox == s && (ifName == "" || u.ifName == ifName)
+		if isEnded {
+			l.usedUntil[u.at] = time.Now()
+		}
+		return isEnded
+	})
 }
 
 func (l *judge) listUses(at place) []*use {

@@ -31,7 +31,10 @@ const namedRange = "named-range"
 // noProbe is the option with which only the dock is probed. A probe can avert the duplicate IP that would show a fault.
 const noProbe = "no-probe"
 
-const probeTime = 300 * time.Millisecond
+const (
+	probeTime      = 300 * time.Millisecond
+	briefProbeTime = 50 * time.Millisecond
+)
 
 var (
 	dockCIDR    = netip.MustParsePrefix("10.7.0.0/27")
@@ -134,7 +137,11 @@ func (n *simNode) addAndProbe(s *sandbox, i *iface, r agentapi.AddRequest) (repl
 		if len(order.New)+len(order.Kept) > 0 {
 			mustRelease = true
 			w.locked(func() { n.probeMarkers[key] = probeMarker{s, order.New} })
-			sleep(w.ctx, probeTime)
+			wait := probeTime
+			if order.IsBrief {
+				wait = briefProbeTime
+			}
+			sleep(w.ctx, wait)
 		}
 		w.locked(func() { r.Probe, err = w.probe(s, i, order, *r.Probe) })
 		if err == nil && len(r.Probe.Found) == 0 {
@@ -157,6 +164,9 @@ func (w *world) probe(s *sandbox, i *iface, order agentapi.ProbeOrder, last agen
 	for _, addr := range slices.Concat(order.New, order.Kept) {
 		at := place{i.network.space, addr}
 		mac, guest := w.findAnswer(at)
+		if order.IsBrief {
+			w.checkHadRecentPod(s, at)
+		}
 		if mac == "" {
 			if slices.Contains(order.New, addr) {
 				next.Unanswered = append(next.Unanswered, addr)
@@ -175,6 +185,14 @@ func (w *world) probe(s *sandbox, i *iface, order agentapi.ProbeOrder, last agen
 		next.Found = append(next.Found, answer)
 	}
 	return next, nil
+}
+
+// checkHadRecentPod fails if a brief probe asks for an address that a slow machine may have taken since its last pod.
+func (w *world) checkHadRecentPod(s *sandbox, at place) {
+	const recently = time.Minute + 10*time.Second // The record changes a moment after the interface has ended.
+	if w.calm.harm == harmless && len(w.judge.listUses(at)) == 0 && time.Since(w.judge.usedUntil[at]) > recently {
+		w.fail(duplicate, at.addr.String(), "%s has probed %s briefly, although no pod had it in the last minute", s, at.addr)
+	}
 }
 
 // checkProbed fails if an interface has got the camera's IP. A backup may bring back a record from before the probe. And a

@@ -201,7 +201,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 		hosts: map[string]host{}, isDockServed: !s.options.has(dockWithoutIPAM) && !s.options.has(dockWithOtherIPAM),
 		judge: judge{
 			records: map[place]block.Slot{}, lastUser: map[place]string{}, subnets: map[string]netip.Prefix{}, excused: map[place]time.Time{},
-			answered: map[place]bool{}, givenUpAt: map[place]time.Time{},
+			answered: map[place]bool{}, givenUpAt: map[place]time.Time{}, usedUntil: map[place]time.Time{},
 		},
 	}
 	w.change(func() {

@@ -44,6 +44,7 @@ type space struct {
 	cachedAddresses func(context.Context, agentapi.AddRequest) *agentapi.AddReply
 	// awaitNetwork, unless nil, waits until the node's network serves new addresses. It is network.Network.Await.
 	awaitNetwork func(context.Context, []agentapi.Address) error
+	blockPolls   blockPolls
 	// parts run from the start of the space until the agent stops.
 	parts []func(context.Context) error
 }

@@ -57,8 +57,7 @@ func (a *Agent) listAllocations(ctx context.Context) (all []sweep.Allocation, er
 					all[i].Type = h.Type
 					continue
 				}
-				changedAt := time.Unix(0, int64(h.Seq)) // a sequence number is never earlier than its write (INV-15)
-				all = append(all, sweep.Allocation{Space: space.served.Name, Addr: h.Addr, Owner: o, Type: h.Type, Seq: h.Seq, Age: a.cluster.clock.Since(changedAt)})
+				all = append(all, sweep.Allocation{Space: space.served.Name, Addr: h.Addr, Owner: o, Type: h.Type, Seq: h.Seq, Age: a.cluster.clock.Since(h.ChangedAt())})
 			}
 		}
 	}

@@ -16,6 +16,8 @@ type ProbeOrder struct {
 	New []netip.Addr `json:"new,omitempty"`
 	// Kept were retained for the pod or its VM. If one is in use, the ADD fails.
 	Kept []netip.Addr `json:"kept,omitempty"`
+	// IsBrief says that a pod had all of them a moment ago. Only that pod is likely to answer, and it would answer at once.
+	IsBrief bool `json:"isBrief,omitempty"`
 }
 
 // ProbeReport has the results for the New addresses of all earlier replies of one ADD. It has none in the first

@@ -47,8 +47,8 @@ func (l *modelLink) Await(_ context.Context, limit time.Duration) error {
 	return errors.Join(l.connectedErr, l.awaitErr)
 }
 
-func (l *modelLink) Probe(_ context.Context, addrs []netip.Addr) (map[netip.Addr]probe.MAC, error) {
-	l.note("probe %v", addrs)
+func (l *modelLink) Probe(_ context.Context, addrs []netip.Addr, wait time.Duration) (map[netip.Addr]probe.MAC, error) {
+	l.note("probe %v for %v", addrs, wait)
 	return l.findOwners(addrs), nil
 }
 
@@ -64,6 +64,11 @@ func (l *modelLink) Announce(addrs []netip.Addr) error {
 
 func (l *modelLink) EnableIPv6Announcements() error {
 	l.note("notify")
+	return nil
+}
+
+func (l *modelLink) DisableDAD() error {
+	l.note("no DAD")
 	return nil
 }
 

@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/internal/probe"
 	"github.com/allod/allod/internal/problem"
 )
 
@@ -98,11 +100,18 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 			warnOfSkip("the IPs are not probed", r.IfName, err)
 			return reply, nil
 		}
-		macs, err := link.Probe(ctx, targets)
+		wait := probe.FullWait
+		if order.IsBrief {
+			wait = probe.BriefWait
+		}
+		macs, err := link.Probe(ctx, targets, wait)
 		if err != nil {
 			return reply, probeError(r.IfName, err)
 		}
 		if len(macs) == 0 {
+			if order.IsBrief && slices.ContainsFunc(targets, netip.Addr.Is6) { // The kernel would ask the same, while the IP's clients wait.
+				warnOfSkip("the IPv6 addresses are probed again", r.IfName, link.DisableDAD())
+			}
 			return reply, nil
 		}
 

@@ -65,7 +65,7 @@ func (a probeAgent) Del(context.Context, agentapi.DelRequest) error {
 }
 
 func TestOnlyATypedProbeFailsIfItCannotRun(t *testing.T) {
-	const typed, add, probed = `"probe": true,`, "add, with probe: true; ", "add, with probe: true; wait 1.5s; probe [10.0.0.5]"
+	const typed, add, probed = `"probe": true,`, "add, with probe: true; ", "add, with probe: true; wait 1.5s; probe [10.0.0.5] for 240ms"
 	noCarrier, blocked := modelLink{connectedErr: errors.New("no carrier")}, modelLink{awaitErr: errors.New("blocked")}
 	inUse := modelLink{taken: addrs("10.0.0.5")}
 	for name, tt := range map[string]struct {
@@ -99,6 +99,36 @@ func TestOnlyATypedProbeFailsIfItCannotRun(t *testing.T) {
 		}
 		if tt.fails && !strings.Contains(fmt.Sprint(err), `"probe": false`) {
 			t.Errorf("%s: the error does not name the way out: %v", name, err)
+		}
+	}
+}
+
+// orderingAgent answers each ADD with one order.
+type orderingAgent struct {
+	probeAgent
+	order agentapi.ProbeOrder
+}
+
+func (a orderingAgent) Add(context.Context, agentapi.AddRequest) (agentapi.AddReply, error) {
+	return agentapi.AddReply{Probe: &a.order}, nil
+}
+
+func TestBriefProbe(t *testing.T) {
+	v4, v6 := addrs("10.0.0.5"), addrs("fd00::5")
+	for name, tt := range map[string]struct {
+		order agentapi.ProbeOrder
+		link  modelLink
+		want  string
+	}{
+		"IPv4":         {order: agentapi.ProbeOrder{Kept: v4, IsBrief: true}, want: "probe [10.0.0.5] for 30ms"},
+		"IPv6":         {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, want: "probe [fd00::5] for 30ms; no DAD"},
+		"an answer":    {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, link: modelLink{taken: v6}, want: "probe [fd00::5] for 30ms; del"},
+		"a full probe": {order: agentapi.ProbeOrder{Kept: v6}, want: "probe [fd00::5] for 240ms"},
+	} {
+		agent := orderingAgent{probeAgent{link: &tt.link}, tt.order}
+		_, err := parseNetwork(t, `"type": "macvlan"`, "").allocate(t.Context(), agent, agentapi.AddRequest{}, &tt.link)
+		if got := strings.Join(tt.link.did[1:], "; "); got != tt.want || (err != nil) != (tt.link.taken != nil) {
+			t.Errorf("%s: %q, %v; want %q", name, got, err, tt.want)
 		}
 	}
 }

@@ -16,7 +16,7 @@ type addState struct {
 	request agentapi.AddRequest // as the plugin has sent it
 	locks   AddLocks
 	space   *Space
-	// terms get their EditReservation from exemptOwnReports.
+	// terms get their EditReservation from exemptOwnReports, and Vacated from waitForEndingHolder.
 	terms Terms
 	// refusal is the error of Pod.Attach in the last attempt, if that has got so far.
 	refusal error

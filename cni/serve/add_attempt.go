@@ -13,10 +13,13 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Terms are what an ADD adds to the request of its pod. Both fields are as in ipam.Request, and may be nil.
+// Terms are what an ADD adds to the request of its pod.
 type Terms struct {
+	// Abandoned and EditReservation are as in ipam.Request, and may be nil.
 	Abandoned       func() error
 	EditReservation func(pool.Reservation) pool.Reservation
+	// Vacated are the addresses of the pods for which the ADD has waited.
+	Vacated []netip.Addr
 }
 
 // Outcome is the result of Allocate.
@@ -33,6 +36,7 @@ func (n *Space) Allocate(ctx context.Context, pod Pod, terms Terms) (Outcome, er
 	if err != nil {
 		return Outcome{}, err
 	}
+	attempt.vacated = terms.Vacated
 	request := attempt.toLibrary
 	request.Abandoned, request.EditReservation = terms.Abandoned, terms.EditReservation
 	request.Accept = func(got ipam.Assigned) error { return attempt.verify(ctx, got) }
@@ -57,6 +61,7 @@ type addAttempt struct {
 	uncheckedPools []pool.Pool  // see findUncheckedPools
 	hadBefore      []netip.Addr // of the interface, in this or an earlier sandbox; only read for a probe
 	allocated      []netip.Addr // the addresses that are new to the owner; only noted for a probe
+	vacated        []netip.Addr // Terms.Vacated
 }
 
 // begin records what the plugin's probe has found, checks the address space, and builds the request for the library.

@@ -46,9 +46,11 @@ func (s *Server) exemptOwnReports(ctx context.Context, add *addState) bool {
 
 // waitForEndingHolder is for a fixed address whose holder is ending.
 func waitForEndingHolder(ctx context.Context, add *addState) bool {
-	if !add.locks.WaitForEndingHolder(ctx, add.refusal) {
+	vacated, isWorthwhile := add.locks.WaitForEndingHolder(ctx, add.refusal)
+	if !isWorthwhile {
 		return false
 	}
+	add.terms.Vacated = append(add.terms.Vacated, vacated...)
 	add.hasDroppedEnded = false // the holder's report may have ended too
 	return true
 }

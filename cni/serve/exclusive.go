@@ -6,6 +6,7 @@ package serve
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/plugin"
@@ -82,8 +83,10 @@ func (exclusiveAdd) EndAttempt(_ context.Context, reply agentapi.AddReply, err e
 	return reply, err
 }
 
-func (exclusiveAdd) TakeTurn(context.Context) (func(), error)        { return func() {}, nil }
-func (exclusiveAdd) WaitForLedger(context.Context, error) bool       { return false }
-func (exclusiveAdd) WaitForNewPool(context.Context, error) bool      { return false }
-func (exclusiveAdd) WaitForEndingHolder(context.Context, error) bool { return false }
-func (exclusiveAdd) Finish(_ context.Context, err error) error       { return err }
+func (exclusiveAdd) TakeTurn(context.Context) (func(), error)   { return func() {}, nil }
+func (exclusiveAdd) WaitForLedger(context.Context, error) bool  { return false }
+func (exclusiveAdd) WaitForNewPool(context.Context, error) bool { return false }
+func (exclusiveAdd) WaitForEndingHolder(context.Context, error) ([]netip.Addr, bool) {
+	return nil, false
+}
+func (exclusiveAdd) Finish(_ context.Context, err error) error { return err }

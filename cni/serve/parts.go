@@ -46,7 +46,8 @@ type AddLocks interface {
 	// Each wait is for one cause of a failed attempt, and holds no lock. It reports whether another attempt is worthwhile.
 	WaitForLedger(ctx context.Context, err error) bool
 	WaitForNewPool(ctx context.Context, err error) bool
-	WaitForEndingHolder(ctx context.Context, refusal error) bool
+	// WaitForEndingHolder also returns the addresses that the holder had, if that is a pod.
+	WaitForEndingHolder(ctx context.Context, refusal error) ([]netip.Addr, bool)
 
 	// Finish gets the error of the whole ADD, or nil, and returns the error for the plugin.
 	Finish(context.Context, error) error

@@ -68,6 +68,11 @@ func (a *addAttempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agent
 			order.New = append(order.New, addr)
 		}
 	}
+	needsFullProbe := func(assigned ipam.Assignment) bool {
+		isProbed := slices.Contains(order.New, assigned.Addr) || slices.Contains(order.Kept, assigned.Addr)
+		return isProbed && !assigned.HadRecentPod && !slices.Contains(a.vacated, assigned.Addr)
+	}
+	order.IsBrief = len(order.New)+len(order.Kept) > 0 && !slices.ContainsFunc(got.All(), needsFullProbe)
 	return order, nil
 }
 

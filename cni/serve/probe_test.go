@@ -299,3 +299,25 @@ func TestKeptIPOfAStickyPodIsProbedWithoutReadingItsRecord(t *testing.T) {
 		t.Errorf("got %+v, %v", order, err)
 	}
 }
+
+func TestProbeIsBriefOnlyIfAllAddressesWereJustVacated(t *testing.T) {
+	first, second := netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("10.0.0.6")
+	for name, tt := range map[string]struct {
+		attempt      addAttempt
+		hadRecentPod bool // the first address
+		want         bool
+	}{
+		"both are vacated":            {attempt: addAttempt{vacated: []netip.Addr{first, second}}, want: true},
+		"one is vacated":              {attempt: addAttempt{vacated: []netip.Addr{second}}},
+		"one had a pod":               {hadRecentPod: true},
+		"one in each way":             {attempt: addAttempt{vacated: []netip.Addr{second}}, hadRecentPod: true, want: true},
+		"the other one needs none":    {attempt: addAttempt{hadBefore: []netip.Addr{second}}, hadRecentPod: true, want: true},
+		"there is nothing to ask for": {attempt: addAttempt{hadBefore: []netip.Addr{first, second}}},
+	} {
+		tt.attempt.request.Sent.Probe, tt.attempt.request.IsSticky = &agentapi.ProbeReport{}, true
+		order, err := tt.attempt.orderProbes(t.Context(), ipam.Assigned{V4: []ipam.Assignment{{Addr: first, HadRecentPod: tt.hadRecentPod}, {Addr: second}}})
+		if err != nil || order.IsBrief != tt.want {
+			t.Errorf("%s: %+v, %v", name, order, err)
+		}
+	}
+}

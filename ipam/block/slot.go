@@ -52,6 +52,9 @@ type Slot struct {
 // Unknown reports whether the slot's owner could not be read.
 func (s Slot) Unknown() bool { return s.Raw != "" || (s.State == Allocated && s.Handle == "") }
 
+// ChangedAt returns when the address got its present owners. The sequence is never earlier than that write (INV-15).
+func (s Slot) ChangedAt() time.Time { return time.Unix(0, int64(s.Seq)) }
+
 // ServiceCooldown is the shortest cooldown of a Service's address. Clients and DNS caches still
 // point to the address after its release.
 const ServiceCooldown = time.Minute

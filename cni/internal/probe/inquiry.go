@@ -11,13 +11,15 @@ import (
 )
 
 const (
-	// Each address is probed probeCount times, and answers are awaited for probeInterval after each probe. The RFCs
-	// wait for seconds, which is too long for a pod.
-	probeCount    = 3
-	probeInterval = 80 * time.Millisecond
+	// FullWait is the time that any machine gets to answer. The RFCs wait for seconds, which is too long for a pod.
+	FullWait = 240 * time.Millisecond
+	// BriefWait is enough for the kernel of a pod.
+	BriefWait = 30 * time.Millisecond
+
+	// Each address is probed probeCount times during the wait.
+	probeCount = 3
 	// A machine that has answered gets as much time to confirm that, and twice as many chances.
-	confirmCount    = 2 * probeCount
-	confirmInterval = probeInterval / 2
+	confirmCount = 2 * probeCount
 )
 
 // segment is the LAN, as a link sees it.
@@ -31,6 +33,7 @@ type segment interface {
 type inquiry struct {
 	addrs []netip.Addr
 	own   MAC
+	wait  time.Duration
 	// getsAllFrames says that the link also receives frames for other MAC addresses than its own.
 	getsAllFrames bool
 	// isForGateways says that the node is about to take the addresses, and that other ADDs may ask for them too.
@@ -55,12 +58,12 @@ func (q inquiry) findOwners(ctx context.Context, lan segment) (map[netip.Addr]MA
 				frames, inDoubt = append(frames, q.encode(answer.by, q.own, answer.addr)), append(inDoubt, answer.addr)
 			}
 		}
-		wait := confirmInterval
+		wait := q.wait / confirmCount
 		if len(inDoubt) == 0 {
 			if broadcasts == probeCount {
 				break
 			}
-			frames, wait = q.encodeBroadcasts(broadcasts, owners), probeInterval
+			frames, wait = q.encodeBroadcasts(broadcasts, owners), q.wait/probeCount
 			broadcasts++
 		}
 

@@ -14,6 +14,7 @@ type modelLAN struct {
 	machines             []machine
 	queued, sent         [][]byte
 	broadcasts, unicasts int
+	waited               time.Duration
 }
 
 // machine returns the frames that it sends after the latest question, whose destination is to.
@@ -35,7 +36,8 @@ func (l *modelLAN) send(frame []byte) error {
 	return nil
 }
 
-func (l *modelLAN) receive(_ time.Duration, take func([]byte) bool) error {
+func (l *modelLAN) receive(wait time.Duration, take func([]byte) bool) error {
+	l.waited += wait
 	for isDone := false; !isDone && len(l.queued) > 0; l.queued = l.queued[1:] {
 		isDone = take(l.queued[0])
 	}
@@ -90,6 +92,19 @@ func TestFindOwners(t *testing.T) {
 			}
 			if len(got) == 0 && lan.broadcasts != probeCount {
 				t.Errorf("%s, %s: the address counts as free after %d broadcasts", addr, name, lan.broadcasts)
+			}
+		}
+	}
+}
+
+// A brief probe asks as often as a full one, and an answer gets the same wait again for its confirmation.
+func TestWaitIsSpreadOverAllQuestions(t *testing.T) {
+	for _, wait := range []time.Duration{FullWait, BriefWait} {
+		for times, machines := range [][]machine{nil, {sendsIf(afterBroadcast, encodeAnswer(other, other, v4))}} {
+			lan := &modelLAN{machines: machines}
+			_, err := inquiry{addrs: []netip.Addr{v4}, own: own, wait: wait}.findOwners(t.Context(), lan)
+			if err != nil || lan.broadcasts != probeCount || lan.waited != time.Duration(1+times)*wait {
+				t.Errorf("%v: %d broadcasts and %d unicasts in %v: %v", wait, lan.broadcasts, lan.unicasts, lan.waited, err)
 			}
 		}
 	}

@@ -66,8 +66,8 @@ func (l *Link) Await(ctx context.Context, limit time.Duration) error {
 }
 
 // Probe returns those of addrs that another machine has or is probing for, each with that machine's MAC address.
-func (l *Link) Probe(ctx context.Context, addrs []netip.Addr) (map[netip.Addr]MAC, error) {
-	return l.ask(ctx, inquiry{addrs: addrs, own: l.state.mac})
+func (l *Link) Probe(ctx context.Context, addrs []netip.Addr, wait time.Duration) (map[netip.Addr]MAC, error) {
+	return l.ask(ctx, inquiry{addrs: addrs, own: l.state.mac, wait: wait})
 }
 
 // FindRouters returns those of the gateways that a machine has, each with its MAC address. With hidesMAC the questions
@@ -77,7 +77,7 @@ func (l *Link) FindRouters(ctx context.Context, gateways []netip.Addr, hidesMAC 
 	if hidesMAC {
 		own = MAC{0x02, 'a', 'l', ^own[3], ^own[4], ^own[5]}
 	}
-	return l.ask(ctx, inquiry{addrs: gateways, own: own, isForGateways: true})
+	return l.ask(ctx, inquiry{addrs: gateways, own: own, wait: FullWait, isForGateways: true})
 }
 
 func (l *Link) ask(ctx context.Context, q inquiry) (map[netip.Addr]MAC, error) {
@@ -107,6 +107,12 @@ func (l *Link) Announce(addrs []netip.Addr) error {
 // Close does not undo that.
 func (l *Link) EnableIPv6Announcements() error {
 	return l.runInPod(func() error { return os.WriteFile(l.ipv6Sysctl("ndisc_notify"), []byte("1"), 0) })
+}
+
+// DisableDAD keeps the pod's kernel from probing the link's IPv6 addresses, which are unusable for the one or two seconds
+// that this takes. Close does not undo that.
+func (l *Link) DisableDAD() error {
+	return l.runInPod(func() error { return os.WriteFile(l.ipv6Sysctl("accept_dad"), []byte("0"), 0) })
 }
 
 // Close puts the link back as it was. That matters, because the kernel announces the pod's address to its

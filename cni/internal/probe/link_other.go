@@ -24,7 +24,7 @@ func (*Link) CheckConnected() error { return errors.ErrUnsupported }
 func (*Link) Await(context.Context, time.Duration) error { return errors.ErrUnsupported }
 
 // Probe fails.
-func (*Link) Probe(context.Context, []netip.Addr) (map[netip.Addr]MAC, error) {
+func (*Link) Probe(context.Context, []netip.Addr, time.Duration) (map[netip.Addr]MAC, error) {
 	return nil, errors.ErrUnsupported
 }
 
@@ -41,6 +41,9 @@ func (*Link) Announce([]netip.Addr) error { return errors.ErrUnsupported }
 
 // EnableIPv6Announcements fails.
 func (*Link) EnableIPv6Announcements() error { return errors.ErrUnsupported }
+
+// DisableDAD fails.
+func (*Link) DisableDAD() error { return errors.ErrUnsupported }
 
 // Close does nothing.
 func (*Link) Close() error { return nil }
