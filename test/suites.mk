@@ -26,8 +26,8 @@ dranet-client.packages := ./test/kube/dranet
 kubevirt.packages      := ./test/conformance/kubevirt ./test/kube/kubevirt
 upgrade.packages       := ./test/kube/upgrade
 release.packages       := ./test/release
-# test-chart, test-enforcer, nightly-arm64, bench-scale, bench-fleet and conformance name these themselves.
-other.packages         := ./$(RELEASE_DIR)/... ./$(ENFORCER_DIR) ./test/arm64 ./test/bench/scale ./test/bench/fleet ./test/tools/kubernetes/suite
+# test-chart, test-enforcer, nightly-arm64, bench-scale, bench-fleet, bench-moves and conformance name these themselves.
+other.packages         := ./$(RELEASE_DIR)/... ./$(ENFORCER_DIR) ./test/arm64 ./test/bench/scale ./test/bench/fleet ./test/bench/moves ./test/tools/kubernetes/suite
 
 UNIT_PKGS = $$(go list -e -find ./... | grep -v /allod/test/)
 # A package of the product is concurrent if it starts a goroutine, or uses a lock or an atomic value.
@@ -48,7 +48,7 @@ PKG      :=
 FUZZTIME ?= 20s
 CHECKS   ?= 10000
 COUNT    ?= 5
-MOVES    ?= 20
+MOVES    ?= 10
 ROUNDS   ?= 10
 WRITES   ?= 100
 SOAK     ?= 60s
@@ -407,10 +407,9 @@ bench-starts: root $(KUBELET_TOOLS) flannel ## 100 pods until all are Running on
 	$(OPT_IN_TEST) $(kubelet.packages) -run '^TestKubelet$$' -ginkgo.focus='^kubelet The benchmark of pod starts ' -ginkgo.fail-on-empty
 
 .PHONY: bench-moves
-bench-moves: root bed-packages $(BED_TOOLS) whereabouts ## how long a fixed IP is dead when its pod is replaced, MOVES (20) times in five ways, against the real whereabouts (root)
+bench-moves: root bed-packages $(BED_TOOLS) whereabouts kubevirt ## how long a fixed IP is dead when its pod or VM is replaced, MOVES (10) times in each way, against the real whereabouts; RUN=regexp selects (root)
 	$(need-containerd)
-	$(OPT_IN_TEST) $(kubelet.packages) -run '^TestKubelet$$' -ginkgo.focus='^kubelet The benchmark of moves ' -ginkgo.fail-on-empty \
-	  -ginkgo.timeout=24h -moves=$(MOVES)
+	$(OPT_IN_TEST) ./test/bench/moves -ginkgo.focus=$(call quote,$(value RUN)) -ginkgo.fail-on-empty -moves=$(MOVES)
 
 .PHONY: bench-steady
 bench-steady: root $(KUBELET_TOOLS) ## pods start and end on two real kubelets beside the collector for DURATION (10m); each ADD must meet its budget of requests (root)

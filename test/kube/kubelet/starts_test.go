@@ -76,6 +76,6 @@ var _ = Describe("The benchmark of pod starts", func() {
 			other = append(other, withFlannel.timePodStarts(ctx, round).Round(10*time.Millisecond))
 		}
 		fmt.Printf("\n%d pods until all are Running: Allod %v, Flannel %v. The ratio of the medians is %.2f; its budget is %v.\n",
-			startedPods, own, other, median(own).Seconds()/median(other).Seconds(), startBudget)
+			startedPods, own, other, suite.Median(own).Seconds()/suite.Median(other).Seconds(), startBudget)
 	})
 })

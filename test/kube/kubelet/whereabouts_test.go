@@ -8,8 +8,6 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -17,8 +15,8 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/kubeadm"
 	"github.com/allod/allod/test/fixture/suite"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 const whereaboutsPage = "from-whereabouts.md"
@@ -38,24 +36,6 @@ spec:
     spec:
       containers: [{ name: c, image: nginx, imagePullPolicy: Never }]
 `
-
-// installWhereabouts installs the CRDs of whereabouts, and writes the files that its DaemonSet puts on each node.
-// Its reconciler does not run.
-func installWhereabouts(ctx context.Context, admin, worker kubeadmHost) {
-	GinkgoHelper()
-	const kubeconfig = confDir + "/whereabouts.d/whereabouts.kubeconfig"
-	plugin := suite.Must(apiserver.Program("WHEREABOUTS", "whereabouts"))
-	for _, crd := range suite.Must(filepath.Glob(filepath.Dir(plugin) + "/../crds/*.yaml")) {
-		admin.write("/var/lib/whereabouts/"+filepath.Base(crd), string(suite.Must(os.ReadFile(crd))))
-	}
-	admin.run(ctx, "kubectl apply -f /var/lib/whereabouts", "kubectl wait --for condition=Established crd --all")
-	for _, h := range []kubeadmHost{admin, worker} {
-		h.write(binDir+"/whereabouts", string(suite.Must(os.ReadFile(plugin))))
-		h.write(confDir+"/whereabouts.d/whereabouts.conf", `{"datastore": "kubernetes", "kubernetes": {"kubeconfig": "`+kubeconfig+`"}}`)
-		h.write(kubeconfig, string(suite.Must(os.ReadFile(admin.path("/etc/kubernetes/admin.conf")))))
-		h.run(ctx, "kubectl --kubeconfig "+kubeconfig+" config set-context --current --namespace kube-system")
-	}
-}
 
 func (h kubeadmHost) startSetOnLAN(ctx context.Context, namespace, name string, replicas int) {
 	GinkgoHelper()
@@ -105,7 +85,7 @@ var _ = Describe("kubeadm makes a cluster with whereabouts, where", func() {
 		installOtherNetwork(ctx, admin, worker)
 		router := connectLAN(ctx, admin, worker)
 		takeRelease(ctx, admin, worker)
-		installWhereabouts(ctx, admin, worker)
+		Expect(kubeadm.InstallWhereabouts(ctx, admin.machine, worker.machine)).To(Succeed())
 		admin.write("/var/lib/release/lan.yaml", manualExample(whereaboutsPage, before))
 		admin.run(ctx, "kubectl apply -f lan.yaml", "kubectl taint node "+nodeName+" node-role.kubernetes.io/control-plane-")
 		admin.startSetOnLAN(ctx, "default", "web", 2)
