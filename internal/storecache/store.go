@@ -163,7 +163,7 @@ func (s *Store) KnownAffinity(key datastore.AffinityKey) (datastore.Affinity, bo
 func (s *Store) LastSeen() []datastore.Entry[netip.Prefix, block.Block] {
 	s.blocks.mu.Lock()
 	defer s.blocks.mu.Unlock()
-	var out []blockEntry
+	out := make([]blockEntry, 0, len(s.blocks.cached))
 	for _, m := range s.blocks.cached {
 		if !m.unused {
 			out = append(out, m.entry)

@@ -31,9 +31,11 @@ type Ledger struct {
 	dir, guestIPDir string
 	log             *slog.Logger
 
-	mu      sync.Mutex
-	entries map[Key]*Entry
-	byAddr  map[netip.Addr][]*Entry // with the guest IPs
+	mu        sync.Mutex
+	entries   map[Key]*Entry
+	byAddr    index[netip.Addr] // with the guest IPs
+	bySandbox index[string]     // by container ID
+	byPod     index[string]     // by UID
 	// parted has the ended entries whose guests may still use their guest IPs. Only ListWithGuestIPs returns them.
 	parted map[Key]Entry
 }
@@ -43,7 +45,7 @@ func New(lockFile, stateDir, bootID string, log *slog.Logger) *Ledger {
 	dir := filepath.Join(Dir(lockFile), "boot-"+bootID)
 	return &Ledger{
 		dir: dir, guestIPDir: GuestIPDir(stateDir), log: log,
-		entries: map[Key]*Entry{}, byAddr: map[netip.Addr][]*Entry{}, parted: map[Key]Entry{},
+		entries: map[Key]*Entry{}, byAddr: index[netip.Addr]{}, bySandbox: index[string]{}, byPod: index[string]{}, parted: map[Key]Entry{},
 	}
 }
 
@@ -58,6 +60,8 @@ func (l *Ledger) Load() error {
 	}
 	clear(l.entries)
 	clear(l.byAddr)
+	clear(l.bySandbox)
+	clear(l.byPod)
 	l.loadGuestIPs()
 	for _, e := range entries {
 		l.remember(e)
@@ -66,9 +70,13 @@ func (l *Ledger) Load() error {
 }
 
 // Select returns the entries that match, in no order. matches must not use l.
-func (l *Ledger) Select(matches func(Entry) bool) (found []Entry) {
+func (l *Ledger) Select(matches func(Entry) bool) []Entry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.selectAll(matches)
+}
+
+func (l *Ledger) selectAll(matches func(Entry) bool) (found []Entry) {
 	for _, e := range l.entries {
 		if matches(*e) {
 			found = append(found, *e)
@@ -77,9 +85,35 @@ func (l *Ledger) Select(matches func(Entry) bool) (found []Entry) {
 	return found
 }
 
+// SelectOfPod is Select among the entries with the container ID or the pod UID of e.
+func (l *Ledger) SelectOfPod(e Entry, matches func(Entry) bool) []Entry {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.selectOfPod(e, matches)
+}
+
+func (l *Ledger) selectOfPod(e Entry, matches func(Entry) bool) []Entry {
+	ofOtherSandboxes := l.byPod.find(e.PodUID, func(other Entry) bool { return other.ContainerID != e.ContainerID && matches(other) })
+	return append(l.bySandbox.find(e.ContainerID, matches), ofOtherSandboxes...)
+}
+
+// ListForgotten returns the entries with IsForgotten, in no order.
+func (l *Ledger) ListForgotten() (found []Entry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range l.entries {
+		if e.IsForgotten { // Select would copy each entry for this question
+			found = append(found, *e)
+		}
+	}
+	return found
+}
+
 // ListNetworks returns the names under which the interface of a has entries, in no order. It leaves out guessed ones.
 func (l *Ledger) ListNetworks(a block.Attachment) (names []string) {
-	for _, e := range l.Select(func(e Entry) bool { return e.IsOfInterface(a) && !e.IsGuess }) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range l.bySandbox.find(a.ContainerID, func(e Entry) bool { return e.IsOfInterface(a) && !e.IsGuess }) {
 		names = append(names, e.Network)
 	}
 	return names
@@ -139,21 +173,19 @@ func (l *Ledger) Put(e Entry) error {
 			return err
 		}
 	}
-	for _, other := range l.entries {
-		if other.IsReplacedBy(e) && l.isLate(e, *other) {
-			return ErrLate
-		}
+	replaced := l.selectOfPod(e, func(old Entry) bool { return old.IsReplacedBy(e) })
+	if slices.ContainsFunc(replaced, func(old Entry) bool { return l.isLate(e, old) }) {
+		return ErrLate
 	}
 	if err := l.write(e); err != nil { // first, so that no kill leaves an address without an entry
 		return err
 	}
-	err := l.end(func(old Entry) bool {
-		isReplaced := old.IsReplacedBy(e)
-		if isReplaced && old.ContainerID != e.ContainerID {
+	for _, old := range replaced {
+		if old.ContainerID != e.ContainerID {
 			l.noteEnded(old.Attachment())
 		}
-		return isReplaced
-	})
+	}
+	err := l.end(replaced)
 	for k, old := range l.parted {
 		// A launcher gets another sandbox only if its guest has never started.
 		if old.isOtherSandboxOfPod(e) && !l.hasEnded(e.Attachment()) {
@@ -168,9 +200,8 @@ func (l *Ledger) Put(e Entry) error {
 func (l *Ledger) PutMissing(e Entry) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, old := range l.entries {
-		sharesAddress := slices.ContainsFunc(e.Addresses, func(a Address) bool { return old.Has(a.Addr) })
-		if sharesAddress && (old.Excludes(e) || old.IsReplacedBy(e)) {
+	for _, a := range e.Addresses {
+		if slices.ContainsFunc(l.byAddr[a.Addr], func(old *Entry) bool { return old.Has(a.Addr) && (old.Excludes(e) || old.IsReplacedBy(e)) }) {
 			return nil
 		}
 	}
@@ -222,13 +253,15 @@ func (l *Ledger) mark(matches func(Entry) bool, change func(*Entry)) error {
 func (l *Ledger) End(matches func(Entry) bool) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.end(matches)
+	return l.end(l.selectAll(matches))
 }
 
 // EndByDel removes the entries that a DEL ends.
 func (l *Ledger) EndByDel(r ipam.DetachRequest) error {
 	r = r.Among(l.ListNetworks(r.Attachment))
-	return l.End(func(e Entry) bool { return r.Ends(e.Attachment(), e.IsGuess) })
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.end(l.bySandbox.find(r.ContainerID, func(e Entry) bool { return r.Ends(e.Attachment(), e.IsGuess) }))
 }
 
 // EndForGood is End for attachments that the runtime is done with, see NoteEnded.
@@ -243,7 +276,7 @@ func (l *Ledger) EndForGood(matches func(Entry) bool) error {
 func (l *Ledger) Retract(a block.Attachment) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	err := l.end(func(e Entry) bool { return e.IsOf(a) })
+	err := l.end(l.bySandbox.find(a.ContainerID, func(e Entry) bool { return e.IsOf(a) }))
 	for k, e := range l.parted {
 		if e.IsOf(a) {
 			l.endParted(k)
@@ -252,18 +285,15 @@ func (l *Ledger) Retract(a block.Attachment) error {
 	return err
 }
 
-func (l *Ledger) end(matches func(Entry) bool) error {
-	for k, e := range l.entries {
-		if !matches(*e) {
-			continue
-		}
+func (l *Ledger) end(entries []Entry) error {
+	for _, e := range entries {
 		if parted := e.asParted(); len(parted.GuestIPs) > 0 {
-			l.parted[k] = parted
+			l.parted[e.Key] = parted
 		}
-		if err := removeFile(l.dir, k); err != nil {
+		if err := removeFile(l.dir, e.Key); err != nil {
 			return writeError(err)
 		}
-		l.forget(k)
+		l.forget(e.Key)
 	}
 	return nil
 }
@@ -289,8 +319,10 @@ func writeError(err error) error {
 func (l *Ledger) remember(e Entry) {
 	l.entries[e.Key] = &e
 	delete(l.parted, e.Key)
+	l.bySandbox.add(e.ContainerID, &e)
+	l.byPod.add(e.PodUID, &e)
 	for _, addr := range e.listWithGuestIPs() {
-		l.byAddr[addr] = append(l.byAddr[addr], &e)
+		l.byAddr.add(addr, &e)
 	}
 }
 
@@ -300,10 +332,9 @@ func (l *Ledger) forget(k Key) {
 		return
 	}
 	delete(l.entries, k)
+	l.bySandbox.remove(e.ContainerID, e)
+	l.byPod.remove(e.PodUID, e)
 	for _, addr := range e.listWithGuestIPs() {
-		l.byAddr[addr] = slices.DeleteFunc(l.byAddr[addr], func(holder *Entry) bool { return holder == e })
-		if len(l.byAddr[addr]) == 0 {
-			delete(l.byAddr, addr)
-		}
+		l.byAddr.remove(addr, e)
 	}
 }

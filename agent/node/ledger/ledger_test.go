@@ -255,3 +255,23 @@ func TestDelEndsOnlyTheEntryOfItsInterface(t *testing.T) {
 		}
 	}
 }
+
+func TestSelectOfPodLooksAtNoOtherPod(t *testing.T) {
+	dir := t.TempDir()
+	l := load(t, dir, "1")
+	ended, earlier, own, withoutUID := entry("a", "a0", 1), entry("a", "a1", 2), entry("a", "a2", 3), entry("", "a2", 4)
+	ended.IfName, earlier.IfName, withoutUID.IfName = "net1", "net2", "net3"
+	for _, e := range []Entry{ended, earlier, own, own, withoutUID, entry("b", "b1", 5), entry("c", "c1", 6)} {
+		must(t, l.Put(e))
+	}
+	must(t, l.Retract(ended.Attachment()))
+	for range 2 {
+		looks := 0
+		found := l.SelectOfPod(own, func(Entry) bool { looks++; return true })
+		slices.SortFunc(found, func(x, y Entry) int { return x.Addresses[0].Addr.Compare(y.Addresses[0].Addr) })
+		if want := []Entry{earlier, own, withoutUID}; !reflect.DeepEqual(found, want) || looks != len(want) {
+			t.Fatalf("found %+v with %d looks, want %+v", found, looks, want)
+		}
+		must(t, l.Load())
+	}
+}

@@ -130,8 +130,10 @@ func (rec *Recorder) Admit(ctx context.Context, p podrequest.Request) (who Appli
 // sandboxes, on all networks, and those of forgotten sandboxes, whose pods may never have another ADD.
 func (rec *Recorder) ListOldLinks(who Applicant, r agentapi.AddRequest) (links []agentapi.OldLink) {
 	isOfPod := who.entry.IsInOtherNetnsOfPod
-	isForgotten := func(e ledger.Entry) bool { return e.IsForgotten && r.Netns.IsKnown() && !e.Netns.IsSame(r.Netns) }
-	for _, old := range rec.Ledger.Select(func(e ledger.Entry) bool { return isOfPod(e) || isForgotten(e) }) {
+	forgotten := slices.DeleteFunc(rec.Ledger.ListForgotten(), func(e ledger.Entry) bool {
+		return isOfPod(e) || !r.Netns.IsKnown() || e.Netns.IsSame(r.Netns)
+	})
+	for _, old := range append(rec.Ledger.SelectOfPod(who.entry, isOfPod), forgotten...) {
 		link := agentapi.OldLink{Netns: old.Netns, IfName: old.IfName, MainPlugin: old.Wiring.Plugin, IsOfOtherPod: !isOfPod(old)}
 		if !slices.Contains(r.Skipped, link) {
 			links = append(links, link)
@@ -173,7 +175,7 @@ func newEntry(space string, o block.Owner, keeper block.Keeper, l *vmipam.Launch
 // The kubelet stops a sandbox before it creates the next one, so such an ADD is for one that the runtime has given up.
 func (rec *Recorder) checkNotLate(ctx context.Context, e ledger.Entry, recorded ...ledger.Entry) error {
 	isAtStake := func(other ledger.Entry) bool { return other.IsReplacedBy(e) || other.IsInOtherNetnsOfPod(e) }
-	for _, other := range append(rec.Ledger.Select(isAtStake), recorded...) {
+	for _, other := range append(rec.Ledger.SelectOfPod(e, isAtStake), recorded...) {
 		if !isAtStake(other) || other.ContainerID == e.ContainerID || other.ContainerID == "" {
 			continue
 		}
