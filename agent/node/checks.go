@@ -132,6 +132,9 @@ func (a *Agent) checkBridges(ctx context.Context) error {
 	var node bridges.NodeRecords
 	cached := datastore.Query{MayBeStale: true}
 	for _, s := range a.spaces.list() {
+		if s.recovery.Cache.ReadAt().IsZero() {
+			continue // the API server would get the lists that the cache is about to make
+		}
 		pools, _ := s.recovery.Cache.Store().Pools.List(ctx, cached) // other checks report a cache that does not answer
 		if !slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool { return subnets.HasGatewayPerBlock(e.Value) }) {
 			continue

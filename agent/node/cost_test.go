@@ -5,6 +5,7 @@ package node
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -226,4 +227,21 @@ func TestManyDels(t *testing.T) {
 	if sizes := []int{dels.byAge.Len(), len(dels.byContainer), len(dels.byPod)}; !slices.Equal(sizes, []int{1, 1, 1}) {
 		t.Errorf("the list and its indexes have %v entries, want only the last DEL", sizes)
 	}
+}
+
+// The first checks run while the cache is still listing.
+func TestCheckOfBridgesMakesNoCall(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		calls := 0
+		n.beforeCall = func(memstore.Op) error {
+			n.locked(func() { calls++ })
+			return errors.New("the store does not answer")
+		}
+		n.start()
+		n.locked(func() { calls = 0 })
+		n.must(n.checkBridges(t.Context()))
+		if calls != 0 {
+			t.Errorf("the check has made %d calls", calls)
+		}
+	})
 }
