@@ -396,9 +396,9 @@ bench-scale: root build cni-plugins etcd kube-apiserver ## the cost of agent, co
 	  $(OPT_IN_TEST) ./test/bench/scale -run $(call quote,$(value RUN)) $(SCALE)
 
 .PHONY: bench-fleet
-bench-fleet: root $(KUBE_TOOLS) flannel ## what 25 and 100 real agents cost the API server, against the real flanneld; FLEET has flags (root)
+bench-fleet: root $(KUBE_TOOLS) flannel ## what 25 and 100 real agents cost the API server, against the real flanneld; FLEET has flags, BEFORE=DIR adds other programs (root)
 	$(need-net)
-	PATH=$$PATH:/usr/sbin:/sbin $(OPT_IN_TEST) ./test/bench/fleet $(FLEET)
+	PATH=$$PATH:/usr/sbin:/sbin $(OPT_IN_TEST) ./test/bench/fleet -before=$(abspath $(BEFORE)) $(FLEET)
 
 .PHONY: bench-starts
 bench-starts: root $(KUBELET_TOOLS) flannel ## 100 pods until all are Running on a real kubelet, against Flannel with host-local (root)
