@@ -116,8 +116,8 @@ func newPass(s *State, f OwnerLookup, now time.Time) *pass {
 	}
 	slices.SortFunc(p.pools, func(x, y pool.Pool) int { return strings.Compare(x.Name, y.Name) })
 	reservations = append(reservations, pool.SuccessorGateways(p.pools))
+	p.unassignable = pool.IndexReservations(reservations).ListUnassignable(p.pools)
 	for i, q := range p.pools {
-		p.unassignable = append(p.unassignable, pool.NewUnassignable(q, reservations))
 		p.tallies = append(p.tallies, pool.NewTally(q.Spec.CIDR, p.unassignable[i]))
 	}
 	return p

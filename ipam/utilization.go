@@ -84,11 +84,10 @@ func (c *Client) Utilization(ctx context.Context, pools ...string) (Utilization,
 // A pool that is not active has no available addresses. Those that are not in use count as reserved.
 func UtilizationOf(pools []pool.Pool, reserved []pool.Reservation, blocks []block.Block) Utilization {
 	var out Utilization
-	unassignable := make([]pool.Unassignable, len(pools))
+	unassignable := pool.IndexReservations(reserved).ListUnassignable(pools)
 	tallies := make([]pool.Tally, len(pools))
 	isActive := pool.AreActive(pools)
 	for i, p := range pools {
-		unassignable[i] = pool.NewUnassignable(p, reserved)
 		if !isActive[i] {
 			unassignable[i] = allUnassignable(p.Spec.CIDR)
 		}

@@ -18,10 +18,11 @@ func FindMeant(pools []Pool, want string) []Pool {
 	var named, successors []Pool
 	name, _ := SplitReference(want)
 	cidr, _ := netip.ParsePrefix(want) // for a name this is the zero Prefix, which contains nothing
+	isNamed, whyMalformed := parsePoolReference(want)
 	for _, p := range pools {
 		isInFormerCIDR := p.Succeeds != "" && cidr.Contains(p.Spec.CIDR.Addr())
 		switch {
-		case p.Named([]string{want}):
+		case whyMalformed == "" && isNamed(p):
 			named = append(named, p)
 		case isInFormerCIDR, slices.Contains(p.listFormerNames(), name):
 			successors = append(successors, p)

@@ -21,7 +21,8 @@ type LANs struct {
 
 // FindLANs is the one rule that decides which pools are LAN pools (INV-13). It needs all pools of the default address space.
 func FindLANs(pools []Pool) (l LANs) {
-	for _, p := range pools {
+	for i := range pools {
+		p := &pools[i]
 		if p.Spec.AssignmentMode == Manual {
 			continue
 		}
@@ -30,8 +31,8 @@ func FindLANs(pools []Pool) (l LANs) {
 			l.hasWithoutRanges[p.Family()] = true
 		}
 	}
-	for _, p := range pools {
-		if p.Spec.AssignmentMode != Manual && l.Has(p) {
+	for i := range pools {
+		if p := &pools[i]; p.Spec.AssignmentMode != Manual && l.Has(*p) {
 			l.hasLAN[p.Family()] = true
 		}
 	}

@@ -199,8 +199,11 @@ const ClusterReservation = "allod-cluster-addresses"
 // IsPartOf reports whether r is the reservation with this name, or continues it.
 func (r Reservation) IsPartOf(name string) bool {
 	suffix, hasPrefix := strings.CutPrefix(r.Name, name+"-")
+	if !hasPrefix {
+		return r.Name == name
+	}
 	_, err := strconv.Atoi(suffix)
-	return r.Name == name || (hasPrefix && err == nil)
+	return err == nil
 }
 
 // BelongsToCluster reports whether addr is in the [ClusterReservation]. Unlike other reserved addresses,

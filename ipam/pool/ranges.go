@@ -125,8 +125,10 @@ func (s Spec) WithoutOwnerSelectors() Spec {
 // it returns want and "".
 func SplitReference(want string) (poolName, rangeName string) {
 	poolName, rangeName, hasSlash := strings.Cut(want, "/")
-	_, err := netip.ParseAddr(poolName)
-	if isCIDR := err == nil; !hasSlash || isCIDR || poolName == "" || rangeName == "" {
+	if !hasSlash || poolName == "" || rangeName == "" {
+		return want, ""
+	}
+	if _, err := netip.ParseAddr(poolName); err == nil { // a CIDR
 		return want, ""
 	}
 	return poolName, rangeName

@@ -87,7 +87,7 @@ func IsRename(old, heir Pool) bool { return heir.SuccessorOf(old) && heir.Spec.C
 // decideRenames makes each waiting pool the successor of the deleted pool with its CIDR, if it fits. It changes pools, and
 // returns the verdicts on all waiting pools, the oldest first.
 func decideRenames(pools []Pool, ev Evidence) (renames []Rename) {
-	for _, i := range sortByPrecedence(pools) { // Of two waiting pools, the older one succeeds.
+	for _, i := range sortIndexes(pools, byPrecedence(pools)) { // Of two waiting pools, the older one succeeds.
 		old, isWaiting := findRenamed(pools, i)
 		if !isWaiting {
 			continue

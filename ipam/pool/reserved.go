@@ -37,12 +37,19 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 		if !r.AppliesTo(p) {
 			continue
 		}
-		for _, c := range r.Prefixes() {
+		for _, c := range r.CIDRs {
 			if !c.Overlaps(cidr) {
 				continue
 			}
 			if s, ok := spanOf(c).intersect(spanOf(cidr)); ok {
 				u.spans = append(u.spans, s)
+			}
+		}
+		for i := range r.Hosts {
+			for _, addr := range r.Hosts[i].Addrs {
+				if cidr.Contains(addr) {
+					u.spans = append(u.spans, span{numberOf(addr), numberOf(addr)})
+				}
 			}
 		}
 	}

@@ -156,38 +156,61 @@ func findOtherSize(p Pool, blocks []netip.Prefix) (first netip.Prefix, n int) {
 // have their range.
 func overlapWinners(pools []Pool, mayShare func(p, holder Pool) bool) []*Pool {
 	winner := make([]*Pool, len(pools))
-	var holders []*Pool
-	for _, i := range sortByPrecedence(pools) {
-		p := &pools[i]
-		rival := slices.IndexFunc(holders, func(h *Pool) bool {
-			if h.Spec.AddressSpace != p.Spec.AddressSpace || !h.Spec.CIDR.Overlaps(p.Spec.CIDR) {
-				return false
+	for _, rivals := range groupOverlapping(pools) {
+		slices.SortFunc(rivals, byPrecedence(pools))
+		var holders []*Pool
+		for _, i := range rivals {
+			p := &pools[i]
+			rival := slices.IndexFunc(holders, func(h *Pool) bool {
+				return h.Spec.CIDR.Overlaps(p.Spec.CIDR) && (mayShare == nil || !mayShare(*p, *h))
+			})
+			if rival >= 0 {
+				winner[i] = holders[rival]
 			}
-			return mayShare == nil || !mayShare(*p, *h)
-		})
-		if rival >= 0 {
-			winner[i] = holders[rival]
-		}
-		// A pool being deleted keeps its range from later pools even if it lost, because its
-		// addresses may still be in use.
-		if rival < 0 || p.Deleting {
-			holders = append(holders, p)
+			// A pool being deleted keeps its range from later pools even if it lost, because its
+			// addresses may still be in use.
+			if rival < 0 || p.Deleting {
+				holders = append(holders, p)
+			}
 		}
 	}
 	return winner
 }
 
-// sortByPrecedence returns the indexes of the pools, in the order in which overlapping ones get their ranges.
-func sortByPrecedence(pools []Pool) []int {
+// groupOverlapping returns the indexes of the pools that overlap another one. Each group is a pool and all that lie in it.
+func groupOverlapping(pools []Pool) (groups [][]int) {
+	order := sortIndexes(pools, func(i, j int) int {
+		a, b := &pools[i].Spec, &pools[j].Spec
+		return cmp.Or(cmp.Compare(a.AddressSpace, b.AddressSpace), a.CIDR.Compare(b.CIDR))
+	})
+	for len(order) > 0 {
+		widest, n := &pools[order[0]].Spec, 1
+		for n < len(order) && pools[order[n]].Spec.AddressSpace == widest.AddressSpace && pools[order[n]].Spec.CIDR.Overlaps(widest.CIDR) {
+			n++
+		}
+		if n > 1 {
+			groups = append(groups, order[:n])
+		}
+		order = order[n:]
+	}
+	return groups
+}
+
+func sortIndexes(pools []Pool, compare func(i, j int) int) []int {
 	order := make([]int, len(pools))
 	for i := range order {
 		order[i] = i
 	}
-	slices.SortFunc(order, func(i, j int) int {
+	slices.SortFunc(order, compare)
+	return order
+}
+
+// byPrecedence compares indexes of pools, by the order in which overlapping ones get their ranges.
+func byPrecedence(pools []Pool) func(i, j int) int {
+	return func(i, j int) int {
 		a, b := &pools[i], &pools[j]
 		return cmp.Or(cmp.Compare(precedence(*a), precedence(*b)), a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
-	})
-	return order
+	}
 }
 
 // precedence ranks pools that overlap; lower goes first.

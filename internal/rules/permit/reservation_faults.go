@@ -21,19 +21,19 @@ type ReservationFault struct {
 // FindReservationFaults returns the faults that show without a look at the networks: each conflict, each address that no
 // machine on a LAN may have, and each IP outside the pools. A link-local IP is no fault, because a guest makes it up itself.
 func FindReservationFaults(reservations []pool.Reservation, pools []pool.Pool) (faults []ReservationFault) {
-	firstOfAddr := map[netip.Addr]pool.MACEntry{}
+	firstOfAddr, index := map[netip.Addr]pool.MACEntry{}, pool.IndexReservations(reservations)
 	for _, r := range reservations {
 		for _, e := range pool.ListMACEntries(r) {
 			if e.Addr.IsLinkLocalUnicast() {
 				continue
 			}
-			i := slices.IndexFunc(pools, func(p pool.Pool) bool { return r.AppliesTo(p) && p.Spec.CIDR.Contains(e.Addr) })
+			i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(e.Addr) && r.AppliesTo(p) })
 			if i < 0 {
 				faults = append(faults, ReservationFault{Reservation: r.Name, What: fmt.Sprintf("%s, the IP of %s, is in no pool", e.Addr, e)})
 				continue
 			}
 			firstOfAddr[e.Addr] = cmp.Or(firstOfAddr[e.Addr], e)
-			if err := cmp.Or(checkMAC(e), pool.CheckNoMACConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], reservations)); err != nil {
+			if err := cmp.Or(checkMAC(e), pool.CheckNoMACConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], index.At(e.Addr))); err != nil {
 				faults = append(faults, ReservationFault{Reservation: r.Name, What: err.Error(), IsConflict: true})
 			}
 		}

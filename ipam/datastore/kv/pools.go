@@ -285,13 +285,14 @@ func (e *engine) relabelBlocks(tx Tx, isAffected func(netip.Prefix) bool, onlyPo
 	if err != nil {
 		return err
 	}
+	reserved := pool.IndexReservations(reservations)
 	for _, b := range blocks {
 		p := pools.poolOf(b.Pool, b.CIDR)
 		isOfOtherPool := onlyPool != anyPool && p.Name != onlyPool
 		if p.Name == "" || isOfOtherPool || b.Writable() != nil {
 			continue
 		}
-		unassignable := pool.NewUnassignable(p, reservations)
+		unassignable := pool.NewUnassignable(p, reserved.Narrow(b.CIDR))
 		relabelled := b.Relabel(p.Name, func(a netip.Addr) bool { return !unassignable.Contains(a) })
 		if relabelled.Pool == b.Pool && relabelled.Space == b.Space {
 			continue
