@@ -33,7 +33,7 @@ type clusterPods struct {
 // newClusterSpace returns the address space whose pods these are, and connects them with the other spaces.
 func newClusterSpace(pods *clusterPods, all serve.Spaces, others *serve.SpaceAccess) *serve.Space {
 	reader := &pods.attacher.Pods
-	reader.Sandboxes, reader.ListPools = serve.Sandboxes{Spaces: all}, others.ListPools
+	reader.Sandboxes, reader.ListPools = serve.Sandboxes{Spaces: all}, podrequest.NewPoolLister(others.ListPools)
 	return &serve.Space{
 		Name: pods.recorder.Space, Self: pool.Node{Name: pods.recorder.Node}, IPAM: pods.attacher.IPAM, Pods: pods, Ledger: pods.recorder,
 		Others: others, ReadLabels: reader.NodeLabels,

@@ -48,7 +48,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, live podrequest.LiveRead
 	lib := ipam.New(copied, ipam.Options{Clock: c.Records})
 	log := slog.New(slog.DiscardHandler)
 	attacher := podattach.Attacher{
-		Pods: podrequest.Reader{Node: pod.Node, Objects: c.Reader, Reservations: copied.Reservations, ListPools: copied.Pools.List, Live: live, Log: log},
+		Pods: podrequest.Reader{Node: pod.Node, Objects: c.Reader, Reservations: copied.Reservations, ListPools: podrequest.NewPoolLister(copied.Pools.List), Live: live, Log: log},
 		IPAM: lib, VMs: vmipam.New(lib, copied, nil), Claims: c.Reader.Claims, Clock: c.Records, Log: log, DryRun: true,
 		FindServices: (&kube.ExternalIPs{API: c.Config}).Find,
 	}

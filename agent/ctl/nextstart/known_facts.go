@@ -50,14 +50,15 @@ func (f knownFacts) Instance(context.Context, string, string) (vmipam.Instance, 
 	return f.pod.VMI, nil
 }
 
-func (f knownFacts) listPools(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
-	return toEntries(f.pod.listPools()), nil
+func (f knownFacts) listPools(context.Context, datastore.Query) ([]pool.Pool, error) {
+	return f.pod.listPools(), nil
 }
 
 // listPools returns all pools. If the labels of the node are unknown, as for a stopped VM, each pool selects it.
 func (p Pod) listPools() []pool.Pool {
-	pools := slices.Clone(p.Records.AllPools())
-	if p.Node.Labels == nil {
+	pools := p.Records.AllPools()
+	if p.Node.Labels == nil && slices.ContainsFunc(pools, func(of pool.Pool) bool { return of.Spec.NodeSelector != "" }) {
+		pools = slices.Clone(pools)
 		for i := range pools {
 			pools[i].Spec.NodeSelector = ""
 		}
@@ -73,12 +74,9 @@ type knownReservations struct {
 
 // List implements datastore.Table.
 func (t knownReservations) List(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Reservation], error) {
-	return toEntries(t.all), nil
-}
-
-func toEntries[V any](values []V) (entries []datastore.Entry[string, V]) {
-	for _, v := range values {
-		entries = append(entries, datastore.Entry[string, V]{Value: v})
+	entries := make([]datastore.Entry[string, pool.Reservation], len(t.all))
+	for i, r := range t.all {
+		entries[i].Value = r
 	}
-	return entries
+	return entries, nil
 }

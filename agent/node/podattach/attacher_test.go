@@ -86,7 +86,7 @@ func newAttacher(t *testing.T, pod kube.Meta, reserved ...pool.MACReservation) A
 	}
 	c, lib, log := &oneCluster{pod: pod}, ipam.New(store, ipam.Options{}), slog.New(slog.DiscardHandler)
 	return Attacher{
-		Pods: podrequest.Reader{Node: "n1", Objects: c, Live: c, Sandboxes: lib, ListPools: store.Pools.List, Reservations: store.Reservations, Log: log},
+		Pods: podrequest.Reader{Node: "n1", Objects: c, Live: c, Sandboxes: lib, ListPools: podrequest.NewPoolLister(store.Pools.List), Reservations: store.Reservations, Log: log},
 		IPAM: lib, VMs: vmipam.New(lib, store, nil), Log: log,
 	}
 }

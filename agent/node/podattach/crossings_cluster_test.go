@@ -403,7 +403,7 @@ func (w *crossingCluster) add(p *crossingPod, n nic) (got, probed []netip.Addr, 
 		r.Probe = &agentapi.ProbeReport{}
 	}
 	a := Attacher{
-		Pods: podrequest.Reader{Node: p.Node, Objects: w, Live: w, Sandboxes: w.lib, ListPools: w.store.Pools.List, Reservations: w.store.Reservations, Log: log},
+		Pods: podrequest.Reader{Node: p.Node, Objects: w, Live: w, Sandboxes: w.lib, ListPools: podrequest.NewPoolLister(w.store.Pools.List), Reservations: w.store.Reservations, Log: log},
 		IPAM: w.lib, VMs: vmipam.New(w.lib, w.store, log), Claims: storedClaim{network: "net"}, Log: log,
 	}
 

@@ -40,7 +40,7 @@ func (rd Reader) readLANPools(ctx context.Context, pod kube.Meta, space string, 
 	}
 	var matched map[string][]pool.Pool
 	for _, mayBeStale := range []bool{true, false} { // the library would find a pool that the cache still lacks
-		pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: mayBeStale})
+		pools, err := rd.ListPools(ctx, datastore.Query{MayBeStale: mayBeStale})
 		if err != nil {
 			return lans, err
 		}
@@ -107,8 +107,17 @@ func JoinsLAN(networks []agentapi.AddRequest, p pool.Pool) bool {
 
 // dropExcluded returns the pools without the LAN pools that the interface must not use.
 func (r Request) dropExcluded(pools []pool.Pool) []pool.Pool {
+	if !r.Routing.ByNode {
+		return pools
+	}
 	lans := pool.FindLANs(pools)
-	return slices.DeleteFunc(pools, func(p pool.Pool) bool { return r.Routing.Excludes(lans, p) })
+	var kept []pool.Pool
+	for _, p := range pools {
+		if !r.Routing.Excludes(lans, p) {
+			kept = append(kept, p)
+		}
+	}
+	return kept
 }
 
 func (l lanPools) has(name string) bool {

@@ -87,7 +87,7 @@ func (c *lanCluster) listPools(_ context.Context, q datastore.Query) (entries []
 
 // describeRequests returns what each of Allod's interfaces asks for, or the error of the first that is refused.
 func (c *lanCluster) describeRequests(t *testing.T) string {
-	rd := Reader{Node: "n1", Objects: c, Live: c, Sandboxes: c, ListPools: c.listPools, Log: slog.New(slog.DiscardHandler)}
+	rd := Reader{Node: "n1", Objects: c, Live: c, Sandboxes: c, ListPools: NewPoolLister(c.listPools), Log: slog.New(slog.DiscardHandler)}
 	all := slices.Concat(c.pod.FirstNetwork, []multus.Network{{Name: "pods"}})[:1]
 	all[0].Interface = "eth0"
 	if c.isBeside {

@@ -54,7 +54,7 @@ func (rd Reader) listReported(ctx context.Context, r Request) (addrs []netip.Add
 	if err != nil {
 		return nil, err
 	}
-	pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
+	pools, err := rd.ListPools(ctx, datastore.Query{MayBeStale: true})
 	// Allod gives an address outside the ranges to nobody, so the guest can go on using it.
 	isUsable := func(addr netip.Addr) bool {
 		isOutside := func(p pool.Pool) bool {

@@ -78,13 +78,13 @@ func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reserva
 		if len(entries) == 0 || sibling.Interface == r.Sent.IfName || !r.OutlivesPod() {
 			continue
 		}
-		pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
+		pools, err := rd.ListPools(ctx, datastore.Query{MayBeStale: true})
 		if err != nil {
 			return nil, err
 		}
 		pools = r.dropExcluded(pools) // The usual VM must not pay a read for the pool of its LAN.
 		if r.Sent.IfName == vmipam.FirstInterface && len(r.ListPools()) == 0 {
-			pools = slices.DeleteFunc(pools, func(p pool.Pool) bool { return p.Spec.AssignmentMode == pool.Manual })
+			pools = slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool { return p.Spec.AssignmentMode == pool.Manual })
 		}
 		entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return !r.isInPools(e.Addr, pools) })
 		if len(entries) > 0 && !slices.Contains(r.asSent.listOnSameDefinition(), sibling.Interface) {
@@ -125,7 +125,7 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []pool.
 	if len(entries) == 0 || len(r.Fixed) > 0 { // named addresses win, so the pools need not be read
 		return nil, nil
 	}
-	pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
+	pools, err := rd.ListPools(ctx, datastore.Query{MayBeStale: true})
 	if err != nil {
 		return nil, err
 	}
@@ -137,22 +137,16 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []pool.
 		}
 		maps.Copy(r.Node.Labels, labels)
 	}
-	var asTheyAre, asServing, asOpen []pool.Pool
-	for _, p := range r.dropExcluded(pools) {
-		asTheyAre, asServing = append(asTheyAre, AsActive(p)), append(asServing, withoutObstacles(p))
-		open := withoutObstacles(p)
-		open.Spec.NamespaceSelector = ""
-		asOpen = append(asOpen, open)
-	}
+	pools = r.dropExcluded(pools)
 	var admitting, excluding []pool.MACEntry
 	for _, e := range entries {
 		family := pool.FamilyOf(e.Addr)
 		request := r.ToSelect(family)
 		request.Link = pool.Link{} // A pool that the link cannot use is such an obstacle.
-		isOnNetwork := hasPoolFor(e.Addr, asTheyAre, request) || hasPoolFor(e.Addr, asServing, request)
+		isOnNetwork := hasPoolFor(e.Addr, pools, request) || hasPoolFor(e.Addr, changeEach(pools, withoutObstacles), request)
 		switch isExcluded := e.ExcludesNamespace(r.Namespace) != ""; {
 		case r.Of(family).Count == 0:
-		case isExcluded && (isOnNetwork || hasPoolFor(e.Addr, asOpen, request)):
+		case isExcluded && (isOnNetwork || hasPoolFor(e.Addr, changeEach(pools, openToAllNamespaces), request)):
 			excluding = append(excluding, e)
 		case isOnNetwork:
 			admitting = append(admitting, e)
@@ -161,7 +155,7 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []pool.
 	return append(admitting, excluding...), nil
 }
 
-// hasPoolFor reports whether addr lies in a pool that would serve the request with an automatic address, or with addr.
+// hasPoolFor reports whether addr lies in a pool that would serve the request with an automatic address, or with addr, once it is active.
 // Each pool that the request names is judged alone and under its present name, because during a rename one of the two names
 // is that of a pool which loses the overlap, or which is gone.
 func hasPoolFor(addr netip.Addr, pools []pool.Pool, request pool.Request) bool {
@@ -181,10 +175,25 @@ func hasPoolFor(addr netip.Addr, pools []pool.Pool, request pool.Request) bool {
 }
 
 func isInSelectedPool(addr netip.Addr, pools []pool.Pool, request pool.Request) bool {
+	pools = changeEach(pools, AsActive)
 	serving := pool.Select(pools, request).Pools
 	request.Addr, request.Requested = addr, pool.WithoutRanges(request.Requested)
 	serving = append(serving, pool.Select(pools, request).Pools...)
 	return slices.ContainsFunc(serving, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
+}
+
+func changeEach(pools []pool.Pool, change func(pool.Pool) pool.Pool) []pool.Pool {
+	changed := make([]pool.Pool, len(pools))
+	for i, p := range pools {
+		changed[i] = change(p)
+	}
+	return changed
+}
+
+func openToAllNamespaces(p pool.Pool) pool.Pool {
+	p = withoutObstacles(p)
+	p.Spec.NamespaceSelector = ""
+	return p
 }
 
 // withoutObstacles returns p as if it were enabled and not being deleted, and the collector had activated its last edit.
@@ -193,7 +202,7 @@ func withoutObstacles(p pool.Pool) pool.Pool {
 		p = p.WithSpec(p.Edit.Spec)
 	}
 	p.Spec.Disabled, p.Deleting = false, false
-	return AsActive(p)
+	return p
 }
 
 // AsActive returns p as it will be once the collector has activated it.

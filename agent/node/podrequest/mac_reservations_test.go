@@ -53,12 +53,12 @@ func readRequestAmong(t *testing.T, r agentapi.AddRequest, pools []pool.Pool, re
 	c.pod.FirstNetwork = multus.ParseNetworks(`[{"name": "any", "mac": "02:00:00:00:00:09"}]`, "shop")
 	rd := Reader{
 		Node: "n1", Objects: c, Live: c, Reservations: store.Reservations,
-		ListPools: func(context.Context, datastore.Query) (entries []datastore.Entry[string, pool.Pool], _ error) {
+		ListPools: NewPoolLister(func(context.Context, datastore.Query) (entries []datastore.Entry[string, pool.Pool], _ error) {
 			for _, p := range pools {
 				entries = append(entries, datastore.Entry[string, pool.Pool]{Key: p.Name, Value: p})
 			}
 			return entries, nil
-		},
+		}),
 		Log: slog.New(slog.NewTextHandler(&logged, nil)),
 	}
 	got, err := rd.Read(t.Context(), r)

@@ -72,7 +72,7 @@ func (rd Reader) readOthers(ctx context.Context, i podInterface) (others []agent
 	for n := range others {
 		others[n] = i.applyEntry(others[n])
 	}
-	if pools, err = rd.readPools(ctx, datastore.Query{}); err != nil {
+	if pools, err = rd.ListPools(ctx, datastore.Query{}); err != nil {
 		return nil, nil, err
 	}
 	return others, pools, nil

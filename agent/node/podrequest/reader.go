@@ -58,8 +58,7 @@ type Reader struct {
 	Objects ObjectReader
 	// Sandboxes covers all address spaces. Only a secondary interface needs it.
 	Sandboxes Sandboxes
-	// ListPools lists those of all address spaces.
-	ListPools func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error)
+	ListPools PoolLister
 	// Reservations are those of the address space. Without them no interface has a MAC reservation.
 	Reservations datastore.Table[string, pool.Reservation]
 	// Live reads VMs and NetworkAttachmentDefinitions.
@@ -167,18 +166,25 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	return r, nil
 }
 
-// readPools returns the pools of all address spaces.
-func (rd Reader) readPools(ctx context.Context, q datastore.Query) ([]pool.Pool, error) {
-	entries, err := rd.ListPools(ctx, q)
-	if err != nil {
-		return nil, fmt.Errorf("list IP pools: %w", err)
+// PoolLister lists the pools of all address spaces. The caller must not change the result, because a command gives the same
+// one to the Reader of each VM.
+type PoolLister func(context.Context, datastore.Query) ([]pool.Pool, error)
+
+// NewPoolLister returns the PoolLister for the List of a table.
+func NewPoolLister(list func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error)) PoolLister {
+	return func(ctx context.Context, q datastore.Query) ([]pool.Pool, error) {
+		entries, err := list(ctx, q)
+		if err != nil {
+			return nil, fmt.Errorf("list IP pools: %w", err)
+		}
+		return valuesOf(entries), nil
 	}
-	return valuesOf(entries), nil
 }
 
-func valuesOf[V any](entries []datastore.Entry[string, V]) (values []V) {
-	for _, e := range entries {
-		values = append(values, e.Value)
+func valuesOf[V any](entries []datastore.Entry[string, V]) []V {
+	values := make([]V, len(entries))
+	for i := range entries {
+		values[i] = entries[i].Value
 	}
 	return values
 }

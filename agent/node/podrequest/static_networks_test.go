@@ -74,7 +74,7 @@ func newReader(t *testing.T, pod kube.Meta) Reader {
 			t.Fatal(err)
 		}
 	}
-	return Reader{Objects: c, Live: c, Node: "n1", Sandboxes: ipam.New(store, ipam.Options{}), ListPools: store.Spaces.Pools.List, Log: slog.New(slog.DiscardHandler)}
+	return Reader{Objects: c, Live: c, Node: "n1", Sandboxes: ipam.New(store, ipam.Options{}), ListPools: NewPoolLister(store.Spaces.Pools.List), Log: slog.New(slog.DiscardHandler)}
 }
 
 // describeStatic returns the static addresses of each interface that is Allod's, or "refused".
@@ -220,7 +220,7 @@ func TestSiblingsAreUnknownAfterAFailedRead(t *testing.T) {
 		i := podInterface{pod: kube.Meta{Networks: multus.ParseNetworks(networks, "shop")}}
 		i.Network, i.IfName = "a", "net1"
 		s := newReader(t, i.pod)
-		s.ListPools = unreadablePools{}.List
+		s.ListPools = NewPoolLister(unreadablePools{}.List)
 		if got, err := s.ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.1.0.5")); err == nil {
 			t.Errorf("%s: got %v", networks, got)
 		}
