@@ -90,6 +90,7 @@ type audit struct {
 	byCIDR        map[netip.Prefix]block.Block
 	byKey         map[datastore.AffinityKey]datastore.Affinity
 	byPool        map[string]pool.Pool
+	reserved      *pool.ReservationIndex       // of Reserved
 	unassignable  map[string]pool.Unassignable // by pool
 	vms           []snapshot.Place             // the addresses of VMs
 	restartAdvice problem.Text                 // for the addresses in the store that a restart does not change
@@ -99,6 +100,7 @@ type audit struct {
 func newAudit(s snapshot.Snapshot) *audit {
 	a := &audit{
 		Snapshot:      s,
+		reserved:      pool.IndexReservations(s.Reserved()),
 		vms:           s.Where(block.Slot.OfVM),
 		restartAdvice: adviseOnRestarts(s),
 		byCIDR:        make(map[netip.Prefix]block.Block, len(s.Blocks)),
@@ -114,7 +116,7 @@ func newAudit(s snapshot.Snapshot) *audit {
 	}
 	for _, p := range s.Pools {
 		a.byPool[p.Name] = p
-		a.unassignable[p.Name] = pool.NewUnassignable(p, s.Reserved())
+		a.unassignable[p.Name] = pool.NewUnassignable(p, a.reserved.Narrow(p.Spec.CIDR))
 	}
 	return a
 }

@@ -15,7 +15,7 @@ import (
 // reportOutsideRanges reports the owners whose address is in none of the ranges that its pool has for them.
 func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 	for _, at := range b.OutsideRanges(p) {
-		if len(pool.ListEntriesOfAddr(a.Reservations, at.Addr)) > 0 {
+		if len(pool.ListEntriesOfAddr(a.reserved.At(at.Addr), at.Addr)) > 0 {
 			continue // an administrator has listed it
 		}
 		where := "no range of pool " + p.Name

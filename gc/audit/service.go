@@ -94,7 +94,8 @@ func (a *audit) checkShownAddress(s Service, addr netip.Addr, places []snapshot.
 	}
 	object, slot := problem.About("service", s.Name), at.Slot
 	allocated := slot.State == block.Allocated
-	isSetAside := len(places) == 0 || (at.ReservedBy(a.Reserved()) != "" && !withheld.Has(a.Reservations, at.Addr)) // outside all pools, or reserved
+	reservations := a.reserved.At(addr)
+	isSetAside := len(places) == 0 || (at.ReservedBy(reservations) != "" && !withheld.Has(reservations, addr)) // outside all pools, or reserved
 	isServed := func(other Service) bool { return other.Served }
 	if isSetAside && !allocated && !slices.ContainsFunc(shownBy, isServed) {
 		return // another program assigns the address, and has its own rules for sharing

@@ -44,7 +44,7 @@ func (a *audit) findOwnPlaces(finder snapshot.Finder, addr netip.Addr) []snapsho
 	places := finder.Find(addr)
 	isOwn := func(at snapshot.Place) bool {
 		isGiven := at.Slot.State == block.Allocated && !block.IsRebuilt(at.Slot) && !at.Slot.IsForeign()
-		return isGiven || !permit.IsLeftToOthers(at.Pool, addr, a.Reservations)
+		return isGiven || !permit.IsLeftToOthers(at.Pool, addr, a.reserved.At(addr))
 	}
 	if !slices.ContainsFunc(places, isOwn) {
 		return nil
@@ -122,7 +122,7 @@ func (a *audit) checkUsedAddress(f ObjectLookup, p ownerlookup.Pod, addr netip.A
 		}
 	}
 	user := useOf(p).Owner
-	isWithheld := withheld.Has(a.Reservations, addr)
+	isWithheld := withheld.Has(a.reserved.At(addr), addr)
 	isEnding := f.Owners(owner.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] == owner.Terminating
 	if isEnding && !isWithheld {
 		return // a pod reports its address until it is gone, and the address may be released before
@@ -221,7 +221,7 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 		case at.Slot.State == block.Allocated:
 			found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", users, at.Slot.Owner().String())
 			found.Allocation = &at
-		case isInReservation(s, use.Addr), isInNoRangeForContainers(at.Pool.Spec, use.Addr):
+		case len(a.reserved.At(use.Addr)) > 0, isInNoRangeForContainers(at.Pool.Spec, use.Addr):
 			continue
 		case len(use.Interfaces) > 1:
 			found = a.add(UsedByAnother, object, "used by %s", users)
@@ -235,15 +235,4 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 
 func isInNoRangeForContainers(spec pool.Spec, addr netip.Addr) bool {
 	return spec.IsOutsideRanges(addr) || (len(spec.Ranges) > 0 && !spec.AllowsAt(addr, pool.UseWorkload))
-}
-
-func isInReservation(s snapshot.Snapshot, addr netip.Addr) bool {
-	for _, r := range s.Reserved() {
-		for _, cidr := range r.Prefixes() {
-			if cidr.Contains(addr) {
-				return true
-			}
-		}
-	}
-	return false
 }

@@ -36,21 +36,44 @@ type Place struct {
 // Find returns a place for each pool that contains the address, and at least one place. More than
 // one block is a fault that check reports.
 func (s Snapshot) Find(addr netip.Addr) []Place {
-	if places := NewFinder(s).Find(addr); len(places) > 0 {
+	if places := s.findOnce(addr); len(places) > 0 {
 		return places
 	}
 	return []Place{{Addr: addr, AddressSpace: s.AddressSpace}}
 }
 
+// findOnce is [Finder.Find] without the cost of indexing all blocks.
+func (s Snapshot) findOnce(addr netip.Addr) []Place {
+	var blocks []Block
+	for i := range s.Blocks {
+		if s.Blocks[i].CIDR.Contains(addr) {
+			blocks = append(blocks, s.Blocks[i])
+		}
+	}
+	s.Blocks, s.others = blocks, nil
+	return NewFinder(s).Find(addr)
+}
+
 // Where returns the allocated and cooling addresses that match, in the order of the blocks.
 func (s Snapshot) Where(match func(block.Slot) bool) []Place {
-	var places []Place
-	for _, b := range s.Blocks {
+	// A Place is large, so the result is allocated only once.
+	addrs, total := make([][]netip.Addr, len(s.Blocks)), 0
+	for i, b := range s.Blocks {
 		for addr, slot := range b.All() {
 			if match(slot) {
-				p, _ := s.PoolOf(b.Pool, b.CIDR)
-				places = append(places, Place{Addr: addr, Block: b, Slot: slot, Pool: p, AddressSpace: s.AddressSpace})
+				addrs[i], total = append(addrs[i], addr), total+1
 			}
+		}
+	}
+	places := slices.Grow([]Place(nil), total)
+	for i, b := range s.Blocks {
+		if len(addrs[i]) == 0 {
+			continue
+		}
+		p, _ := s.PoolOf(b.Pool, b.CIDR)
+		for _, addr := range addrs[i] {
+			slot, _ := b.Slot(addr)
+			places = append(places, Place{Addr: addr, Block: b, Slot: slot, Pool: p, AddressSpace: s.AddressSpace})
 		}
 	}
 	return places
@@ -130,9 +153,9 @@ func (f Finder) Find(addr netip.Addr) []Place {
 	if len(places) > 0 {
 		return places
 	}
-	for _, p := range f.snapshot.Pools {
-		if p.Spec.CIDR.Contains(addr) {
-			places = append(places, Place{Addr: addr, Pool: p, AddressSpace: f.snapshot.AddressSpace})
+	for i := range f.snapshot.Pools {
+		if p := &f.snapshot.Pools[i]; p.Spec.CIDR.Contains(addr) {
+			places = append(places, Place{Addr: addr, Pool: *p, AddressSpace: f.snapshot.AddressSpace})
 		}
 	}
 	return places

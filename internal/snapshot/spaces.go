@@ -69,6 +69,27 @@ func (s Snapshot) AllBlocks() []Block {
 	return Gather(s, func(space Snapshot) []Block { return space.Blocks })
 }
 
+// NewFinders returns a [Finder] for each address space, by its name.
+func NewFinders(s Snapshot) map[string]Finder {
+	finders := map[string]Finder{}
+	for _, space := range s.Spaces() {
+		finders[space.AddressSpace] = NewFinder(space)
+	}
+	return finders
+}
+
+// WithReservations returns s with these reservations in place of those of all address spaces.
+func (s Snapshot) WithReservations(all []pool.Reservation) Snapshot {
+	s.Reservations, s.others = nil, slices.Clone(s.others)
+	for i := range s.others {
+		s.others[i].Reservations = nil
+	}
+	for _, r := range all {
+		s.addReservation(r)
+	}
+	return s
+}
+
 // OfPool returns the snapshot of the address space that has this pool, or s if no space has it.
 func (s Snapshot) OfPool(name string) Snapshot {
 	for _, other := range s.others {
@@ -87,7 +108,7 @@ func (s Snapshot) WhereInAllSpaces(match func(block.Slot) bool) []Place {
 // FindInAllSpaces is [Snapshot.Find] for each address space in which a pool or a block contains addr. If
 // there is none, it returns one place in the default space.
 func (s Snapshot) FindInAllSpaces(addr netip.Addr) []Place {
-	places := Gather(s, func(space Snapshot) []Place { return NewFinder(space).Find(addr) })
+	places := Gather(s, func(space Snapshot) []Place { return space.findOnce(addr) })
 	if len(places) == 0 {
 		return []Place{{Addr: addr}}
 	}

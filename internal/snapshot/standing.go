@@ -42,24 +42,23 @@ func (s Standing) Intended() bool {
 // Standings returns the standing of each pool by name. [pool.Select] decides it, as it does for
 // an assignment (INV-13). The commands show, check and apply use these standings.
 func Standings(pools []pool.Pool) map[string]Standing {
-	// Without selectors, uses and ranges, Select skips a pool only because of its own state.
+	// Without selectors, uses, ranges and networks, Select skips a pool only because of its own state.
 	open := slices.Clone(pools)
 	type scope struct {
 		family pool.Family
 		space  string
 	}
-	names := map[scope][]string{}
+	scopes := map[scope]bool{}
 	for i := range open {
 		p := &open[i]
 		p.Spec.NodeSelector, p.Spec.NamespaceSelector, p.Spec.AllowedUses = "", "", []pool.Use{pool.UseWorkload}
-		p.Spec.Ranges = nil
-		in := scope{p.Family(), p.Spec.AddressSpace}
-		names[in] = append(names[in], p.Name)
+		p.Spec.Ranges, p.Spec.AssignmentMode, p.NamedBy = nil, pool.Automatic, nil
+		scopes[scope{p.Family(), p.Spec.AddressSpace}] = true
 	}
 	skipped := map[string]string{}
-	for in, requested := range names {
+	for in := range scopes {
 		anyPod := pool.Requester{Use: pool.UseWorkload, AddressSpace: in.space}
-		sel := pool.Select(open, pool.Request{Requester: anyPod, Family: in.family, Requested: requested})
+		sel := pool.Select(open, pool.Request{Requester: anyPod, Family: in.family})
 		for _, s := range sel.Skipped {
 			skipped[s.Pool] = s.Reason
 		}

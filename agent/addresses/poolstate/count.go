@@ -17,12 +17,26 @@ import (
 // The commands count from a snapshot of the records, and the collector from its last pass. Both apply
 // [fullness.Remainder.Count], so that they call the same addresses free (INV-13).
 
+// Space has the records of one address space, prepared for questions about each of its pools.
+type Space struct {
+	records      snapshot.Snapshot
+	finder       snapshot.Finder
+	usage        ipam.Utilization
+	unassignable []pool.Unassignable // in the order of the pools
+}
+
+// NewSpace counts the records of s.
+func NewSpace(s snapshot.Snapshot) Space {
+	return Space{s, snapshot.NewFinder(s), s.Utilization(s.Reserved()), pool.IndexReservations(s.Reserved()).ListUnassignable(s.Pools)}
+}
+
 // CountAddresses returns the figures of the pools of one address space, with their ranges and blocks.
 func CountAddresses(s snapshot.Snapshot, findNetworks func(poolName string) fullness.Networks) ipam.Utilization {
-	all := s.Utilization(s.Reserved())
-	for i, p := range s.Pools {
+	space := NewSpace(s)
+	all := space.usage
+	for i := range s.Pools {
 		u := &all.Pools[i]
-		rest := findRemainder(s, p, u.Usage)
+		rest := space.findRemainder(i)
 		u.Usage = rest.Count(findNetworks)
 		for j, r := range u.Ranges {
 			u.Ranges[j].Usage = rest.In(r.Range, r.Usage).Count(findNetworks)
@@ -36,15 +50,15 @@ func CountAddresses(s snapshot.Snapshot, findNetworks func(poolName string) full
 	return all
 }
 
-// findRemainder returns what the records leave of p, whose figures are u.
-func findRemainder(s snapshot.Snapshot, p pool.Pool, u pool.Usage) fullness.Remainder {
-	unassignable := pool.NewUnassignable(p, s.Reserved())
-	// Pools can overlap. As in u, only the blocks of p count.
+// findRemainder returns what the records leave of the pool with this index.
+func (s Space) findRemainder(i int) fullness.Remainder {
+	p := s.records.Pools[i]
+	// Pools can overlap. As in its figures, only the blocks of p count.
 	isTaken := func(at snapshot.Place) bool {
-		return at.Slot.State != block.Free && s.InPool(p, at.Block.Pool, at.Block.CIDR)
+		return at.Slot.State != block.Free && s.records.InPool(p, at.Block.Pool, at.Block.CIDR)
 	}
-	return fullness.Remainder{Pool: p, Usage: u, IsAvailable: func(addr netip.Addr) bool {
-		return !unassignable.Contains(addr) && !slices.ContainsFunc(s.Find(addr), isTaken)
+	return fullness.Remainder{Pool: p, Usage: s.usage.Pools[i].Usage, IsAvailable: func(addr netip.Addr) bool {
+		return !s.unassignable[i].Contains(addr) && !slices.ContainsFunc(s.finder.Find(addr), isTaken)
 	}}
 }
 

@@ -158,7 +158,7 @@ func TestCommandsAndCollectorCountTheFreeAddressesOfALAN(t *testing.T) {
 		}
 		for i, part := range l.parts {
 			var listed []netip.Addr
-			for run := range ListFree(l.AsOf(now), l.Pools[0], "", networks) {
+			for run := range NewSpace(l.AsOf(now)).ListFree(0, "", networks) {
 				if i == 0 || run.Range == l.Pools[0].Spec.Ranges[i-1].Name {
 					for addr := run.From(); run.Contains(addr); addr = addr.Next() {
 						listed = append(listed, addr)
@@ -217,7 +217,7 @@ func TestFreeAddressesOfAHugePoolAreFewRuns(t *testing.T) {
 		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.MustParsePrefix("fd00::1:0/112")}}},
 	}
 	var got []string
-	for run := range ListFree(s, s.Pools[0], "", nil) {
+	for run := range NewSpace(s).ListFree(0, "", nil) {
 		got = append(got, fmt.Sprint(run.IPRange, " ", run.Size()))
 	}
 	if want := []string{"fd00::2-fd00::ffff 65534", "fd00::2:0-fd00::ffff:ffff:ffff:ffff 18446744073709420544"}; !slices.Equal(got, want) {

@@ -11,8 +11,6 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/internal/snapshot"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -29,12 +27,11 @@ func (r Run) Size() *big.Int {
 	return size.Add(size, big.NewInt(1))
 }
 
-// ListFree yields the addresses of p that [CountAddresses] calls available, range by range. p is active, and s is its address space.
+// ListFree yields the addresses that [CountAddresses] calls available in the active pool with this index, range by range.
 // onlyRange may be the name of a range. The work depends on the number of runs, and not on their size.
-func ListFree(s snapshot.Snapshot, p pool.Pool, onlyRange string, findNetworks func(poolName string) fullness.Networks) iter.Seq[Run] {
+func (s Space) ListFree(i int, onlyRange string, findNetworks func(poolName string) fullness.Networks) iter.Seq[Run] {
 	return func(yield func(Run) bool) {
-		unassignable := pool.NewUnassignable(p, s.Reserved())
-		unused := findUnused(s, p, findNetworks)
+		p, unassignable, unused := s.records.Pools[i], s.unassignable[i], s.findUnused(i, findNetworks)
 		parts := p.Spec.Ranges
 		if len(parts) == 0 {
 			parts = []pool.AddressRange{{Addresses: []pool.Interval{pool.Interval(p.Spec.CIDR.String())}}}
@@ -58,20 +55,19 @@ func ListFree(s snapshot.Snapshot, p pool.Pool, onlyRange string, findNetworks f
 	}
 }
 
-// findUnused returns the addresses of p that have no record, and that every pod could use.
-func findUnused(s snapshot.Snapshot, p pool.Pool, findNetworks func(poolName string) fullness.Networks) *netipx.IPSet {
+// findUnused returns the addresses of a pool that have no record, and that every pod could use.
+func (s Space) findUnused(i int, findNetworks func(poolName string) fullness.Networks) *netipx.IPSet {
+	p := s.records.Pools[i]
 	var unused netipx.IPSetBuilder
 	unused.AddPrefix(p.Spec.CIDR)
-	for _, b := range s.Blocks {
+	for _, b := range s.records.Blocks {
 		if b.CIDR.Overlaps(p.Spec.CIDR) {
 			for addr := range b.All() {
 				unused.Remove(addr)
 			}
 		}
 	}
-	all := s.Utilization(s.Reserved()).Pools
-	usage := all[slices.IndexFunc(all, func(u ipam.PoolUtilization) bool { return u.Name == p.Name })].Usage
-	for _, addr := range findRemainder(s, p, usage).ListUnusable(findNetworks) {
+	for _, addr := range s.findRemainder(i).ListUnusable(findNetworks) {
 		unused.Remove(addr)
 	}
 	set, _ := unused.IPSet() // an invalid CIDR adds nothing

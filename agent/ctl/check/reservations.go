@@ -16,7 +16,7 @@ import (
 
 // readReservationFindings returns a finding for each IP of a MAC reservation that another owner holds.
 func readReservationFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (found []audit.Finding, _ error) {
-	holders, err := c.FindOtherHolders(ctx, s, s.AllReservations())
+	holders, err := c.NewHolderSearch(s).FindOtherHolders(ctx, s.AllReservations()...)
 	if err != nil && !store.IsForbidden(err) && !apierrors.IsNotFound(err) { // The report says which owners cannot be read.
 		return nil, c.Diagnose(err)
 	}

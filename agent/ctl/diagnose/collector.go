@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
+	"github.com/allod/allod/ipam/pool"
 )
 
 const collectorDown = "CollectorDown"
@@ -107,5 +108,6 @@ func (f HealthFacts) collectorDownFinding() Finding {
 
 // isAwaitingActivation reports whether no collector has looked at a pool since its last change.
 func (f HealthFacts) isAwaitingActivation(poolName string) bool {
-	return snapshot.Standings(f.snapshot.value.AllPools())[poolName].Status == snapshot.NotActivated
+	p, exists := f.snapshot.value.OfPool(poolName).Pool(poolName) // Other pools do not change that.
+	return exists && snapshot.Standings([]pool.Pool{p})[poolName].Status == snapshot.NotActivated
 }

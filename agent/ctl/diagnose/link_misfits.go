@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
 type linkMisfit struct {
@@ -22,6 +23,7 @@ type linkMisfit struct {
 
 func (f HealthFacts) addLinkMisfits(p *Part) {
 	var misfits groups[linkMisfit, servedNetwork]
+	reserved := pool.IndexReservations(f.snapshot.value.Reservations)
 	for _, n := range f.nodes.value {
 		report := f.currentReport(n)
 		if report == nil {
@@ -29,7 +31,7 @@ func (f HealthFacts) addLinkMisfits(p *Part) {
 		}
 		for _, network := range report.Status.Networks {
 			network.Isolated = network.Isolated && !p.hasFailedBridge(n.name, network.Link) // The note would play that failure down.
-			for _, m := range f.listMisfits(network) {
+			for _, m := range f.listMisfits(network, reserved) {
 				misfits.add(m, servedNetwork{n.name, network})
 			}
 		}
@@ -44,7 +46,7 @@ func (f HealthFacts) addLinkMisfits(p *Part) {
 	}
 }
 
-func (f HealthFacts) listMisfits(n v1alpha1.NetworkReport) (found []linkMisfit) {
+func (f HealthFacts) listMisfits(n v1alpha1.NetworkReport, reserved *pool.ReservationIndex) (found []linkMisfit) {
 	if n.Isolated {
 		found = append(found, linkMisfit{code: bridgeIsolated, cause: fmt.Sprintf("The bridge %s of network %s has no uplink, so its pods reach only each other.", n.Link, n.Name)})
 	}
@@ -63,7 +65,7 @@ func (f HealthFacts) listMisfits(n v1alpha1.NetworkReport) (found []linkMisfit) 
 			}); {
 			case i >= 0:
 				found = append(found, linkMisfit{"PoolHasNodeIP", fmt.Sprintf("Pod %s has %s, which a node has too on its link %s.", places[i].Slot.Active.PodName(), own.Addr(), n.Link), Failed})
-			case f.mayAssign(of, own.Addr()) && of.GatewayOf(cidr) != own.Addr():
+			case mayAssign(of, own.Addr(), reserved) && of.GatewayOf(cidr) != own.Addr():
 				found = append(found, linkMisfit{code: "PoolHasNodeIP", cause: fmt.Sprintf("Pool %s can give a pod the IP that a node has on its link %s.", name, n.Link)})
 			case n.Segment && !of.HasGateway() && own.Overlaps(of.Spec.CIDR) && own.Bits() < of.Spec.CIDR.Bits():
 				found = append(found, linkMisfit{code: "PoolNarrowerThanLink", cause: fmt.Sprintf("Pool %s is %s, so without a route its pods do not reach the rest of %s on link %s.", name, of.Spec.CIDR, own.Masked(), n.Link)})

@@ -142,8 +142,9 @@ func (f HealthFacts) readDefinitionsOfPods(ctx context.Context, c *store.Cluster
 // readNewerPools reads the pools again if a network seems to have none. The definitions are read long after the pools, so a
 // file with a pool and its network may have been applied in between.
 func (f *HealthFacts) readNewerPools(ctx context.Context, c *store.Cluster) {
+	pools := f.listPoolsForAnyOwner()
 	lacksPool := func(name string) bool {
-		_, isUnserved := f.findUnserved(f.definitions.value[name])
+		_, isUnserved := f.findUnserved(f.definitions.value[name], pools)
 		return isUnserved
 	}
 	if !slices.ContainsFunc(f.listOwnDefinitions(), lacksPool) {

@@ -143,20 +143,19 @@ func (f HealthFacts) listForeignIPs(pod runningPod) (addrs []netip.Addr) {
 }
 
 // mayAssign reports whether a pod can get addr from a pool unasked, once no other pod reports it.
-func (f HealthFacts) mayAssign(p pool.Pool, addr netip.Addr) bool {
-	isReserved := func(r pool.Reservation) bool {
-		return r.Name != withheld.ReservationName("") && r.AppliesTo(p) && slices.ContainsFunc(r.Prefixes(), func(cidr netip.Prefix) bool { return cidr.Contains(addr) })
-	}
-	return p.Spec.CIDR.Contains(addr) && !p.Spec.IsOutsideRanges(addr) && !p.Spec.Disabled && !slices.ContainsFunc(f.snapshot.value.Reservations, isReserved)
+func mayAssign(p pool.Pool, addr netip.Addr, reserved *pool.ReservationIndex) bool {
+	isReserved := func(r pool.Reservation) bool { return r.Name != withheld.ReservationName("") && r.AppliesTo(p) }
+	return p.Spec.CIDR.Contains(addr) && !p.Spec.IsOutsideRanges(addr) && !p.Spec.Disabled && !slices.ContainsFunc(reserved.At(addr), isReserved)
 }
 
 // addSharedPools warns of the pools in which another plugin assigns IPs. A migration shares its pools on purpose.
 func (f HealthFacts) addSharedPools(p *Part) {
 	var users groups[string, [2]string] // by pool: the pod and its IP
+	reserved := pool.IndexReservations(f.snapshot.value.Reservations)
 	for _, pod := range f.runningPods {
 		for _, addr := range f.listForeignIPs(pod) {
 			for _, shared := range f.snapshot.value.Pools {
-				if f.mayAssign(shared, addr) && migration.SourceOf(shared) == "" {
+				if mayAssign(shared, addr, reserved) && migration.SourceOf(shared) == "" {
 					users.add(shared.Name, [2]string{pod.name, addr.String()})
 				}
 			}

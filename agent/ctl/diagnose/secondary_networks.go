@@ -36,9 +36,9 @@ func (f HealthFacts) addSecondaryNetworks(p *Part, earlier causes) (summary stri
 	summary = f.addLinks(p)
 	f.addGuestNetworks(p)
 	f.addLinkMisfits(p)
-	names := f.listOwnDefinitions()
+	names, pools := f.listOwnDefinitions(), f.listPoolsForAnyOwner()
 	for _, name := range names {
-		f.addDefinition(p, earlier, name)
+		f.addDefinition(p, earlier, name, pools)
 	}
 	if len(names) > 0 {
 		f.addUnsearchedPlugins(p)
@@ -137,7 +137,7 @@ func (f HealthFacts) describePoolsOf(definition string) (sentences []string) {
 }
 
 // addDefinition reports what keeps a network from giving the IPs that its author expects.
-func (f HealthFacts) addDefinition(p *Part, earlier causes, name string) {
+func (f HealthFacts) addDefinition(p *Part, earlier causes, name string, pools []pool.Pool) {
 	network := f.definitions.value[name]
 	if network.Refusal != nil {
 		p.add(Finding{Code: "NetworkInvalid", definition: name, Cause: f.describeInvalid(name), Command: editDefinitionCommand(name)})
@@ -151,7 +151,7 @@ func (f HealthFacts) addDefinition(p *Part, earlier causes, name string) {
 			Cause: fmt.Sprintf("Network %s names the %s %s, but asks for no %[2]s address.", name, family, nameAll("pool", ignored)),
 		})
 	}
-	d, lacksPool := f.findUnserved(network)
+	d, lacksPool := f.findUnserved(network, pools)
 	mayHaveNewerPool := slices.ContainsFunc(f.newerPools, func(newer pool.Pool) bool { return newer.Named(d.request.Requested) })
 	if lacksPool && !mayHaveNewerPool && earlier.ofSkipped(d.selection) == nil {
 		found := Finding{Code: "NoPoolForNetwork", definition: name, Cause: fmt.Sprintf("No %s pool is eligible for network %s.", d.request.Family, name)}
@@ -163,8 +163,8 @@ func (f HealthFacts) addDefinition(p *Part, earlier causes, name string) {
 }
 
 // findUnserved returns a demand that fails, if the network gets its IPs on no node. It may be meant for only some of them.
-func (f HealthFacts) findUnserved(network podnetwork.Network) (unserved demand, ok bool) {
-	pools := f.listPoolsForAnyOwner()
+// pools is the result of listPoolsForAnyOwner.
+func (f HealthFacts) findUnserved(network podnetwork.Network, pools []pool.Pool) (unserved demand, ok bool) {
 	for _, n := range f.nodes.value {
 		demands := f.listDemandsOf(n, network, pools)
 		i := slices.IndexFunc(demands, func(d demand) bool { return len(d.selection.Pools) == 0 && !canServeByName(pools, d.request) })

@@ -33,7 +33,7 @@ func AskAbout(machines []Machine) Question {
 
 // AddHolders sets the holder in the row of each machine: the owner of its IP, or else a pod or VM with its MAC address.
 func (inv Inventory) AddHolders(s snapshot.Snapshot, machines []Machine) {
-	finders := newFinders(s)
+	finders := snapshot.NewFinders(s)
 	for _, m := range machines {
 		places := finders[m.AddressSpace].Find(m.Address)
 		interfaces, isComplete := inv.listCandidates(m), inv.hasAll

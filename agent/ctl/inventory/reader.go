@@ -59,18 +59,10 @@ type reader struct {
 	fault      error                  // the first failed read
 }
 
-func newFinders(s snapshot.Snapshot) map[string]snapshot.Finder {
-	finders := map[string]snapshot.Finder{}
-	for _, space := range s.Spaces() {
-		finders[space.AddressSpace] = snapshot.NewFinder(space)
-	}
-	return finders
-}
-
 func newReader(c *store.Cluster, s snapshot.Snapshot, q Question) *reader {
 	r := &reader{
 		Inventory: Inventory{byRecord: map[record]*view.InterfaceRow{}, byMAC: map[string][]*view.InterfaceRow{}},
-		c:         c, q: q, finders: newFinders(s), records: map[ownerName][]record{},
+		c:         c, q: q, finders: snapshot.NewFinders(s), records: map[ownerName][]record{},
 	}
 	namespaces := sets.New[string]()
 	if len(q.MACs) > 0 {

@@ -3,7 +3,6 @@
 package nextstart
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 
@@ -17,29 +16,15 @@ import (
 // without it a command that asks about every VM would take quadratic time.
 type ReservationIndex struct {
 	records snapshot.Snapshot
-	all     []pool.Reservation
-	byMAC   map[string][]hostPosition
-	byAddr  map[netip.Addr][]hostPosition
-	byCIDR  map[netip.Prefix][]int // the positions in all
+	byAddr  *pool.ReservationIndex
+	byMAC   map[string][]netip.Prefix
 }
-
-// hostPosition locates a MAC reservation in ReservationIndex.all.
-type hostPosition struct{ reservation, host int }
 
 // NewReservationIndex indexes the MAC reservations of all address spaces.
 func NewReservationIndex(s snapshot.Snapshot) ReservationIndex {
-	x := ReservationIndex{records: s, all: s.AllReservations(), byMAC: map[string][]hostPosition{}, byAddr: map[netip.Addr][]hostPosition{}}
-	x.byCIDR = map[netip.Prefix][]int{}
-	for i, r := range x.all {
-		for _, cidr := range r.CIDRs {
-			x.byCIDR[cidr.Masked()] = append(x.byCIDR[cidr.Masked()], i)
-		}
-		for j, host := range r.Hosts {
-			x.byMAC[host.MAC] = append(x.byMAC[host.MAC], hostPosition{i, j})
-			for _, addr := range host.Addrs {
-				x.byAddr[addr] = append(x.byAddr[addr], hostPosition{i, j})
-			}
-		}
+	x := ReservationIndex{s, pool.IndexReservations(s.AllReservations()), map[string][]netip.Prefix{}}
+	for _, e := range pool.ListMACEntries(s.AllReservations()...) {
+		x.byMAC[e.MAC] = append(x.byMAC[e.MAC], netip.PrefixFrom(e.Addr, e.Addr.BitLen()))
 	}
 	return x
 }
@@ -47,42 +32,14 @@ func NewReservationIndex(s snapshot.Snapshot) ReservationIndex {
 // Narrow returns the [Pod.Records] for a pod with these MAC addresses and places. Its only reservations are the hosts that
 // have one of them, the rivals of those hosts, and the reserved CIDRs that contain their IPs.
 func (x ReservationIndex) Narrow(macs []string, places []snapshot.Place) snapshot.Snapshot {
-	var addrs []netip.Addr
+	var addrs []netip.Prefix
 	for _, at := range places {
-		addrs = append(addrs, at.Addr)
+		addrs = append(addrs, netip.PrefixFrom(at.Addr, at.Addr.BitLen()))
 	}
 	for _, mac := range macs {
-		for _, own := range x.byMAC[mac] {
-			addrs = append(addrs, x.all[own.reservation].Hosts[own.host].Addrs...)
-		}
+		addrs = append(addrs, x.byMAC[mac]...)
 	}
-	var found []hostPosition
-	bySpace := map[string][]pool.Reservation{}
-	for _, addr := range addrs {
-		found = append(found, x.byAddr[addr]...)
-		for bits := range addr.BitLen() + 1 {
-			cidr := netip.PrefixFrom(addr, bits).Masked()
-			for _, i := range x.byCIDR[cidr] {
-				r := x.all[i]
-				r.CIDRs, r.Hosts = []netip.Prefix{cidr}, nil
-				bySpace[r.AddressSpace] = append(bySpace[r.AddressSpace], r)
-			}
-		}
-	}
-	slices.SortFunc(found, func(a, b hostPosition) int { // The first IP of a MAC address wins.
-		return cmp.Or(cmp.Compare(a.reservation, b.reservation), cmp.Compare(a.host, b.host))
-	})
-	for _, at := range slices.Compact(found) {
-		r := x.all[at.reservation]
-		r.CIDRs, r.Hosts = nil, r.Hosts[at.host:at.host+1]
-		bySpace[r.AddressSpace] = append(bySpace[r.AddressSpace], r)
-	}
-	s := x.records
-	for _, space := range x.records.Spaces() {
-		s = s.In(space.AddressSpace)
-		s.Reservations = bySpace[space.AddressSpace]
-	}
-	return s.In(x.records.AddressSpace)
+	return x.records.WithReservations(x.byAddr.Narrow(addrs...))
 }
 
 // NarrowFor is like [ReservationIndex.Narrow] for the MAC addresses of a pod, its places, and the IPs that it names.

@@ -74,13 +74,13 @@ func summarizePools(s snapshot.Snapshot, around view.Surroundings) []Pool {
 
 // summarizeSpace returns the figures of the pools of one address space. rows has the row of each pool by name.
 func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow, around view.Surroundings) []Pool {
-	reserved := s.Reserved()
+	reserved := pool.IndexReservations(s.Reserved())
 	usage := poolstate.CountAddresses(s, around.FindNetworks).Pools
 	pools := make([]Pool, len(s.Pools))
 	for i, p := range s.Pools {
 		pools[i] = Pool{
 			PoolRow: rows[p.Name], Cells: []Cell{}, spec: p.Spec, usage: usage[i].Usage,
-			unassignable: pool.NewUnassignable(p, reserved), isAffinityStrict: s.Settings().StrictAffinity,
+			unassignable: pool.NewUnassignable(p, reserved.Narrow(p.Spec.CIDR)), isAffinityStrict: s.Settings().StrictAffinity,
 			isLAN: isLAN(p, s.Settings().StrictAffinity, around),
 		}
 	}
@@ -100,7 +100,7 @@ func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow, around vi
 		p := &pools[i]
 		p.Namespaces = p.rankUsers(func(o block.Owner) string { return o.Namespace })
 		p.Nodes = p.rankUsers(func(o block.Owner) string { return o.Node })
-		p.freeBlocks = p.countFreeBlocks(slices.DeleteFunc(slices.Clone(reserved), func(r pool.Reservation) bool { return !r.AppliesTo(s.Pools[i]) }))
+		p.freeBlocks = p.countFreeBlocks(slices.DeleteFunc(reserved.Narrow(p.spec.CIDR), func(r pool.Reservation) bool { return !r.AppliesTo(s.Pools[i]) }))
 		p.FreeBlocks = p.freeBlocks.String()
 		isForNodes := p.spec.Allows(pool.UseWorkload) || p.spec.Allows(pool.UseTunnel)
 		if !s.Embedded && isForNodes && !p.isLAN {

@@ -32,12 +32,13 @@ func AnnounceResizes(p *output.Progress, done []Applied) {
 
 // noteHoldersOutsideRanges says how many owners have an address outside the new ranges of a pool.
 func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.Pool) {
+	reserved := pool.IndexReservations(s.AllReservations())
 	for _, p := range pools {
 		a := resultOfPool(done, p.Name)
 		if a == nil || !a.HasNewAddresses {
 			continue
 		}
-		outside, space := 0, s.In(p.Spec.AddressSpace)
+		outside, space := 0, s.WithReservations(reserved.Narrow(p.Spec.CIDR)).In(p.Spec.AddressSpace)
 		isOfHost := func(at snapshot.Place) bool {
 			return len(pool.ListEntriesOfAddr(space.Reservations, at.Addr)) > 0
 		}
@@ -81,15 +82,14 @@ func warnOfOtherSpaces(done []Applied, pools []pool.Pool, reservations []pool.Re
 
 // warnOfMACReservations warns about the applied MAC reservations whose interfaces will not get their IPs.
 func warnOfMACReservations(done []Applied, pools []pool.Pool, reservations []pool.Reservation) {
-	for i := range done {
-		a := &done[i]
-		own := slices.IndexFunc(reservations, func(r pool.Reservation) bool { return a.Ref == store.Ref{Kind: store.KindReservation, Name: r.Name} })
-		if own < 0 {
+	reserved := pool.IndexReservations(reservations)
+	for _, r := range reservations {
+		a := resultOfReservation(done, r.Name)
+		if a == nil {
 			continue
 		}
 		// A conflict counts for the later reservation, so the applied one goes last.
-		r := reservations[own]
-		others := slices.DeleteFunc(slices.Clone(reservations), func(o pool.Reservation) bool { return o.Name == r.Name || o.AddressSpace != r.AddressSpace })
+		others := slices.DeleteFunc(reserved.Narrow(r.Prefixes()...), func(o pool.Reservation) bool { return o.Name == r.Name || o.AddressSpace != r.AddressSpace })
 		for _, f := range permit.FindReservationFaults(append(others, r), pools) {
 			if f.Reservation == r.Name {
 				a.Risks = append(a.Risks, "has a MAC reservation that does not apply: "+f.What)
@@ -156,13 +156,17 @@ func warnOfDroppedIPs(done []Applied, before, after []pool.Reservation) {
 		}
 	}
 	for _, r := range before {
+		a := resultOfReservation(done, r.Name)
+		if a == nil {
+			continue
+		}
 		for _, e := range pool.ListMACEntries(r) {
-			if a := resultOfReservation(done, r.Name); a != nil && !stays[ip{r.AddressSpace, e.Addr}] && !e.Addr.IsLinkLocalUnicast() {
+			if !stays[ip{r.AddressSpace, e.Addr}] && !e.Addr.IsLinkLocalUnicast() {
 				a.Risks = append(a.Risks, fmt.Sprintf("drops a MAC reservation: %s is no longer reserved for %s", e.Addr, e))
 			}
 		}
 		hasOnlyHosts := func(next pool.Reservation) bool { return next.Name == r.Name && len(next.CIDRs) == 0 }
-		if a := resultOfReservation(done, r.Name); a != nil && len(r.CIDRs) > 0 && slices.ContainsFunc(after, hasOnlyHosts) {
+		if len(r.CIDRs) > 0 && slices.ContainsFunc(after, hasOnlyHosts) {
 			a.Risks = append(a.Risks, fmt.Sprintf("drops all its reservedCIDRs, such as %s", r.CIDRs[0]))
 		}
 	}

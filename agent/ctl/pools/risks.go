@@ -123,9 +123,10 @@ func describeOverlap(p pool.Pool, occupied []pool.Occupied, result string) strin
 
 // warnOfOtherHolders warns about the IPs of the applied MAC reservations that others hold.
 func (c ClusterEditor) warnOfOtherHolders(ctx context.Context, done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
+	search := c.NewHolderSearch(before)
 	for _, r := range reservationsAfter(snapshot.Snapshot{}, objects) {
 		a := resultOfReservation(done, r.Name)
-		found, err := c.FindOtherHolders(ctx, before, []pool.Reservation{r})
+		found, err := search.FindOtherHolders(ctx, r)
 		for _, other := range found {
 			a.Risks = append(a.Risks, "has a MAC reservation whose IP is in use: "+other.What)
 		}

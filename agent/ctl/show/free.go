@@ -5,6 +5,7 @@ package show
 import (
 	"errors"
 	"fmt"
+	"iter"
 
 	"github.com/spf13/cobra"
 
@@ -58,20 +59,23 @@ func (o *showOptions) listFree(cmd *cobra.Command, st store.Store, s snapshot.Sn
 	var l listing
 	list := FreeList{Free: []FreeRun{}}
 	around, standings := view.NewSurroundings(cmd.Context(), st), snapshot.Standings(s.AllPools())
-	onlyPool, _ := pool.SplitReference(o.pool)
-	for _, p := range s.AllPools() {
-		if onlyPool != "" && p.Name != onlyPool {
-			continue
-		}
-		if standing := standings[p.Name]; !standing.Serves() {
-			l.notes = append(l.notes, fmt.Sprintf("note: pool %s is left out, because it allocates no IPs (%s)", p.Name, standing.Status))
-			continue
-		}
-		runs, isTruncated := o.listRuns(s.In(p.Spec.AddressSpace), p, around)
-		list.Free = append(list.Free, runs...)
-		if isTruncated {
-			list.Truncated = append(list.Truncated, p.Name)
-			l.notes = append(l.notes, fmt.Sprintf("note: pool %s has more free IPs; only its first %d runs are listed", p.Name, maxRuns))
+	onlyPool, onlyRange := pool.SplitReference(o.pool)
+	for _, records := range s.Spaces() {
+		space := poolstate.NewSpace(records)
+		for i, p := range records.Pools {
+			if onlyPool != "" && p.Name != onlyPool {
+				continue
+			}
+			if standing := standings[p.Name]; !standing.Serves() {
+				l.notes = append(l.notes, fmt.Sprintf("note: pool %s is left out, because it allocates no IPs (%s)", p.Name, standing.Status))
+				continue
+			}
+			runs, isTruncated := listRuns(p, space.ListFree(i, onlyRange, around.FindNetworks))
+			list.Free = append(list.Free, runs...)
+			if isTruncated {
+				list.Truncated = append(list.Truncated, p.Name)
+				l.notes = append(l.notes, fmt.Sprintf("note: pool %s has more free IPs; only its first %d runs are listed", p.Name, maxRuns))
+			}
 		}
 	}
 	c := columns[FreeRun]{
@@ -85,10 +89,9 @@ func (o *showOptions) listFree(cmd *cobra.Command, st store.Store, s snapshot.Sn
 	return l, nil
 }
 
-// listRuns returns the free addresses of p that --pool selects.
-func (o *showOptions) listRuns(s snapshot.Snapshot, p pool.Pool, around view.Surroundings) (runs []FreeRun, isTruncated bool) {
-	_, onlyRange := pool.SplitReference(o.pool)
-	for run := range poolstate.ListFree(s, p, onlyRange, around.FindNetworks) {
+// listRuns returns the rows of the free addresses of p.
+func listRuns(p pool.Pool, free iter.Seq[poolstate.Run]) (runs []FreeRun, isTruncated bool) {
+	for run := range free {
 		if len(runs) == maxRuns {
 			return runs, true
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // maxSingleLookups is the number of addresses up to which show reads each owner by itself. That takes several
@@ -58,8 +59,9 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 		fmt.Fprintf(cmd.ErrOrStderr(), "note: the state of some %s is not known: %s\n", whose, plaintext.Line(why))
 	}
 	j := owners.Judge(s, o, cli.ProgramOfOutput(cmd)).WithCollector(cmd.Context(), st, places)
+	reserved := pool.IndexReservations(s.AllReservations())
 	for _, at := range places {
-		h := view.NewHolderRow(s, at, j)
+		h := view.NewHolderRow(s.WithReservations(reserved.At(at.Addr)), at, j)
 		switch {
 		case h.Reason == string(owner.OwnerExists), h.VMState == owners.VMUnknown, h.Sticky == view.StickyUnknown:
 			// The reason would add nothing to the state.

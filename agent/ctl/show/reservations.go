@@ -51,11 +51,7 @@ type ReservedRow struct {
 // reservationRows returns a row for each reservation. For each pool that the reservation touches, the row counts
 // the covered addresses, and those of them that are allocated.
 func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow {
-	poolOfBlock := make([]int, len(s.Blocks))
-	for i, b := range s.Blocks {
-		poolOfBlock[i] = pool.OfBlock(s.Pools, b.Pool, b.CIDR)
-	}
-	rows := []ReservationRow{}
+	rows, rowOf := []ReservationRow{}, map[string]int{}
 	for _, r := range s.Reservations {
 		row := ReservationRow{Name: r.Name, ReservedCIDRs: []string{}, Pools: []ReservedRow{}, AddressSpace: s.AddressSpace, NamespaceSelector: r.NamespaceSelector}
 		for _, c := range r.CIDRs {
@@ -64,27 +60,36 @@ func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow
 		for _, host := range pool.ListMACEntries(r) {
 			row.Hosts = append(row.Hosts, view.NewMACReservationRow(host, s))
 		}
-		prefixes := r.Prefixes()
-		row.isSuperseded = slices.ContainsFunc(allPools, r.IsSupersededBy)
-		for i, p := range s.Pools {
-			// Only the reservation is to be counted, so leave out whatever else withholds addresses.
-			plain := pool.Pool{Name: p.Name, Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AddressSpace: s.AddressSpace}}
+		row.isSuperseded = r.IsRangeCopy() && slices.ContainsFunc(allPools, r.IsSupersededBy)
+		rowOf[r.Name] = len(rows)
+		rows = append(rows, row)
+	}
+	blocksOfPool := map[int][]block.Block{}
+	for _, b := range s.Blocks {
+		i := pool.OfBlock(s.Pools, b.Pool, b.CIDR)
+		blocksOfPool[i] = append(blocksOfPool[i], b.Block)
+	}
+	reserved := pool.IndexReservations(s.Reservations)
+	for i, p := range s.Pools {
+		// Only the reservation is to be counted, so leave out whatever else withholds addresses.
+		plain := pool.Pool{Name: p.Name, Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AddressSpace: s.AddressSpace}}
+		for _, r := range reserved.Narrow(p.Spec.CIDR) {
 			covered := pool.NewUnassignable(plain, []pool.Reservation{r})
 			numCovered := covered.Count(p.Spec.CIDR)
 			if numCovered.Sign() == 0 {
 				continue
 			}
-			tally := pool.NewTally(p.Spec.CIDR, covered)
-			for j, b := range s.Blocks {
-				if poolOfBlock[j] == i && slices.ContainsFunc(prefixes, b.CIDR.Overlaps) {
-					countInUse(&tally, b.Block)
+			tally, prefixes := pool.NewTally(p.Spec.CIDR, covered), r.Prefixes()
+			for _, b := range blocksOfPool[i] {
+				if slices.ContainsFunc(prefixes, b.CIDR.Overlaps) {
+					countInUse(&tally, b)
 				}
 			}
 			// The tally counts a reserved address that is allocated as allocated, and not as reserved.
 			inUse := new(big.Int).Sub(numCovered, tally.Usage().Reserved)
+			row := &rows[rowOf[r.Name]]
 			row.Pools = append(row.Pools, ReservedRow{Pool: p.Name, CIDR: p.Spec.CIDR.String(), Reserved: numCovered.String(), InUse: inUse.String()})
 		}
-		rows = append(rows, row)
 	}
 	return rows
 }

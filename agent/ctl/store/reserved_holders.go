@@ -34,37 +34,50 @@ type OtherHolder struct {
 	Addr       netip.Addr
 }
 
-// FindOtherHolders compares the MAC reservations with the owners of their IPs in s. No record has a MAC address, so it lists
-// the pods or VMs in the namespaces of those owners. It reads nothing if no reserved IP is allocated.
-func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, reservations []pool.Reservation) (found []OtherHolder, unread error) {
-	listed := map[ownerList]map[string]interfaces{}
-	namespaces := map[string]*pool.Namespace{} // nil if it cannot be read
+// HolderSearch compares MAC reservations with the owners of their IPs. No record has a MAC address, so it lists the pods or
+// VMs in the namespaces of those owners, each once. It reads nothing if no reserved IP is allocated.
+type HolderSearch struct {
+	c          *Cluster
+	finders    map[string]snapshot.Finder
+	listed     map[ownerList]map[string]interfaces
+	namespaces map[string]*pool.Namespace // nil if it cannot be read
+	unread     map[string]error           // by namespace
+}
+
+// NewHolderSearch returns a search in the records s.
+func (c *Cluster) NewHolderSearch(s snapshot.Snapshot) HolderSearch {
+	return HolderSearch{c, snapshot.NewFinders(s), map[ownerList]map[string]interfaces{}, map[string]*pool.Namespace{}, map[string]error{}}
+}
+
+// FindOtherHolders returns the owners that do not fit the MAC reservations of their IPs.
+func (h HolderSearch) FindOtherHolders(ctx context.Context, reservations ...pool.Reservation) (found []OtherHolder, unread error) {
 	readNamespace := func(name string) *pool.Namespace {
-		if _, isRead := namespaces[name]; !isRead {
-			namespaces[name] = nil
-			if meta, err := c.Reader.Namespace(ctx, name); err == nil {
-				namespaces[name] = &pool.Namespace{Name: name, Labels: meta.Labels}
+		if _, isRead := h.namespaces[name]; !isRead {
+			h.namespaces[name] = nil
+			if meta, err := h.c.Reader.Namespace(ctx, name); err == nil {
+				h.namespaces[name] = &pool.Namespace{Name: name, Labels: meta.Labels}
 			} else if !kube.IsMissing(err) {
-				unread = cmp.Or(unread, err)
+				h.unread[name] = err
 			}
 		}
-		return namespaces[name]
+		unread = cmp.Or(unread, h.unread[name])
+		return h.namespaces[name]
 	}
 	for _, r := range reservations {
-		finder := snapshot.NewFinder(s.In(r.AddressSpace))
 		for _, e := range pool.ListMACEntries(r) {
-			for _, at := range finder.Find(e.Addr) {
+			for _, at := range h.finders[r.AddressSpace].Find(e.Addr) {
 				if at.Slot.State != block.Allocated || at.Slot.IsForeign() { // check reports the other machines itself
 					continue
 				}
 				list, name := locateOwner(at.Slot)
-				if name != "" && listed[list] == nil {
-					var err error
-					if listed[list], err = c.listInterfaces(ctx, list); err != nil {
+				if name != "" && h.listed[list] == nil {
+					listed, err := h.c.listInterfaces(ctx, list)
+					if err != nil {
 						return found, err
 					}
+					h.listed[list] = listed
 				}
-				has, exclusion := listed[list][name], ""
+				has, exclusion := h.listed[list][name], ""
 				if has.exists && e.NamespaceSelector != "" {
 					if ns := readNamespace(list.namespace); ns != nil && e.ExcludesNamespace(*ns) != "" {
 						exclusion = permit.FindExclusion([]pool.Reservation{r}, e.Addr, *ns)

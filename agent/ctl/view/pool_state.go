@@ -66,12 +66,12 @@ func ReadSurroundings(ctx context.Context, st store.Store, s snapshot.Snapshot) 
 }
 
 // summarizePool returns the state of p in one word. Unless that is OK, it also returns the evidence.
-func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snapshot.Standing, occupied []pool.Occupied) (state, details string) {
+func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, unassignable pool.Unassignable, standing snapshot.Standing, occupied []pool.Occupied) (state, details string) {
 	overlap := ""
 	if s.Settings().NodeNetwork == datastore.NetworkEnabled {
 		overlap = tunnel.Refusal(p, occupied)
 	}
-	if collisions := p.Collisions(pool.NewUnassignable(p, s.Reserved()), occupied); overlap == "" && len(collisions) > 0 {
+	if collisions := p.Collisions(unassignable, occupied); overlap == "" && len(collisions) > 0 {
 		overlap = fmt.Sprintf("it contains %s, which is not reserved yet", collisions[0])
 	}
 	isFull := u.Available.Sign() == 0

@@ -152,9 +152,10 @@ func poolRowsOfSpace(s snapshot.Snapshot, around Surroundings) []PoolRow {
 	}
 	rows := make([]PoolRow, 0, len(s.Pools))
 	standings, lans := snapshot.Standings(s.Pools), pool.FindLANs(s.Pools)
+	unassignable := pool.IndexReservations(s.Reserved()).ListUnassignable(s.Pools)
 	for i, u := range poolstate.CountAddresses(s, around.FindNetworks).Pools {
 		p := s.Pools[i]
-		state, details := summarizePool(s, p, u.Usage, standings[p.Name], around.Occupied)
+		state, details := summarizePool(s, p, u.Usage, unassignable[i], standings[p.Name], around.Occupied)
 		edit := ""
 		if p.Edit != nil {
 			edit = DescribeEdit(*p.Edit)

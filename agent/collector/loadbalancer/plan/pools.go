@@ -124,6 +124,9 @@ func (d *decision) eligiblePools(m *member, f pool.Family) (eligible pools, skip
 func (d *decision) listNamable(m *member, f pool.Family) (names []string) {
 	requester := d.requestOf(m).Requester
 	for _, p := range d.pools {
+		if p.Family() != f || !ForServices(p) {
+			continue
+		}
 		candidates := []string{p.Name}
 		for _, r := range p.Spec.Ranges {
 			if r.Name != "" {
