@@ -32,7 +32,8 @@ const (
 	// holderWaitLimit is for all holders of one ADD. A pod has 30 seconds to stop by default, and the plugin gives up after 90.
 	holderWaitLimit = 45 * time.Second
 	// linkRemovalTime is what a main plugin gets to remove the holder's interface, which it does only after the release. Until
-	// then that interface answers a probe, and keeps macvlan and ipvlan from using its MAC address or its IP again.
+	// then that interface answers a probe, and keeps macvlan and ipvlan from using its MAC address or its IP again. The bridge
+	// plugin needs no such time, because it removes the interface first.
 	linkRemovalTime = 100 * time.Millisecond
 )
 
@@ -136,7 +137,7 @@ func (a *agentAdd) awaitEnd(ctx context.Context, h block.Hold, limit time.Durati
 		case !isKnown:
 			return limited.Err() != nil && ctx.Err() == nil
 		case hasEnded:
-			return a.backend.pause(ctx, linkRemovalTime)
+			return a.request.MainPlugin == "bridge" || a.backend.pause(ctx, linkRemovalTime)
 		}
 	}
 	return false

@@ -35,10 +35,11 @@ var movingAddr = netip.MustParseAddr("10.0.0.5")
 // move is a wiredNode on which the pod next is to get the address of the pod old on node-b, which is being deleted.
 type move struct {
 	*wiredNode
-	old, next *corev1.Pod
-	holder    block.Owner
-	hangUp    context.CancelFunc   // ends the call of the ADD
-	order     *agentapi.ProbeOrder // of the ADD that has ended last
+	old, next  *corev1.Pod
+	holder     block.Owner
+	mainPlugin string
+	hangUp     context.CancelFunc   // ends the call of the ADD
+	order      *agentapi.ProbeOrder // of the ADD that has ended last
 }
 
 func onMove(t *testing.T, test func(m *move)) {
@@ -74,6 +75,7 @@ func (m *move) beginAdd() (result func() (time.Duration, error)) {
 	m.must(err)
 	r := addOf(string(m.next.UID), string(m.next.UID))
 	r.Pod.Name, r.HostMask, r.Probe = m.next.Name, true, &agentapi.ProbeReport{}
+	r.MainPlugin = m.mainPlugin
 	var ctx context.Context
 	ctx, m.hangUp = context.WithCancel(m.t.Context())
 	var took time.Duration
@@ -142,6 +144,20 @@ func TestAddWaitsForAnEndingHolder(t *testing.T) {
 					t.Errorf("the probe is a full one: %+v", m.order)
 				}
 			})
+		})
+	}
+}
+
+func TestOnlyTheBridgePluginHasRemovedItsLinkAtTheRelease(t *testing.T) {
+	for plugin, want := range map[string]time.Duration{"bridge": holderPollPause, "macvlan": holderPollPause + linkRemovalTime} {
+		onMove(t, func(m *move) {
+			m.mainPlugin = plugin
+			m.bookStatic()
+			result := m.beginAdd()
+			m.sendHoldersDel()
+			if took, err := result(); err != nil || took.Truncate(linkRemovalTime) != want {
+				t.Errorf("%s: got %v after %s", plugin, err, took)
+			}
 		})
 	}
 }

@@ -84,7 +84,7 @@ type AddRequest struct {
 	// Probe, unless nil, says that the plugin probes the addresses.
 	Probe *ProbeReport `json:"probe,omitempty"`
 	// MainPlugin is the type of the plugin that calls Allod, and HostLink the link of the host that its configuration names.
-	// Both only serve the diagnosis.
+	// Neither decides which addresses the attachment gets.
 	MainPlugin string `json:"mainPlugin,omitempty"`
 	HostLink   string `json:"hostLink,omitempty"`
 	// ImpliesRoutes says that the network leaves its routes to Allod, so that the plugin needs AddReply.IsNotFirst.

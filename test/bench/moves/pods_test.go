@@ -35,7 +35,7 @@ spec:
     metadata: { labels: { app: %[2]s, set: %[3]s }, annotations: { k8s.v1.cni.cncf.io/networks: %[2]s, %[6]s } }
     spec:
       containers:
-        - { name: c, image: busybox, imagePullPolicy: Never, command: [sh, -c, 'trap "sleep 2; exit" TERM; sleep 100000 & wait'] }
+        - { name: c, image: busybox, imagePullPolicy: IfNotPresent, command: [sh, -c, 'trap "sleep 2; exit" TERM; sleep 100000 & wait'] }
 ---`
 
 // measurePods replaces the pods of a Deployment and of a StatefulSet in five ways.
