@@ -6,6 +6,7 @@ package sticky
 
 import (
 	"net/netip"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -62,5 +63,27 @@ var _ = It("ipam.probe replaces a new address that is in use, and keeps a retain
 	Expect(direct.Delete(ctx)).To(Succeed())
 	set.delete(ctx)
 	must(c.Operator.Must(ctx, "", "release", "10.142.0.2", "10.142.0.4"))
+	c.awaitEmpty(ctx)
+})
+
+var _ = It("A sticky IPv6 address that has just moved is probed only by Allod, and answers the LAN", func(ctx SpecContext) {
+	c.apply(ctx, lab.Pool("moved", "fd00:142::/120", "assignmentMode: Manual"))
+	router := must(c.NewNetns("router"))
+	must(c.Plug(ctx, router, fixture.NIC{Name: "eth0", Subnet: fixture.SecondSubnet}))
+	must(router.Run(ctx, "ip address add fd00:142::1/120 dev eth0 nodad"))
+	set := newSet(ctx, "moved", lab.Network{Name: "moved", Main: macvlan.Main, IPAM: fixture.Object{"families": []string{"IPv6"}, "ipv6Pools": []string{"moved"}}}, "Retain")
+	const readDAD = "cat /proc/sys/net/ipv6/conf/eth0/accept_dad"
+	start := func(n *lab.Node) (dad string) {
+		p := sandbox(ctx, n, set.schedule(ctx, 0, n), set.network, "eth0")
+		must(p.Netns.Run(ctx, "echo 1 >/proc/sys/net/ipv6/conf/default/accept_dad"))
+		set.run(ctx, 0, p)
+		must(router.Run(ctx, `ping -c 1 -W 3 "$1"`, p.IPs[0].String()))
+		return strings.TrimSpace(must(p.Netns.Run(ctx, readDAD)))
+	}
+
+	Expect(start(c.Nodes[0])).To(Equal("1"), "the kernel must still probe a new address")
+	set.stop(ctx, 0)
+	Expect(start(c.Nodes[1])).To(Equal("0"))
+	set.end(ctx)
 	c.awaitEmpty(ctx)
 })
