@@ -34,7 +34,7 @@ const (
 	// linkRemovalTime is what a main plugin gets to remove the holder's interface, which it does only after the release. Until
 	// then that interface answers a probe, and keeps macvlan and ipvlan from using its MAC address or its IP again. The bridge
 	// plugin needs no such time, because it removes the interface first.
-	linkRemovalTime = 100 * time.Millisecond
+	linkRemovalTime = 50 * time.Millisecond
 )
 
 // errDelMeanwhile ends an ADD whose caller has not gone, although the runtime has given the sandbox up. Thick Multus never cancels a call.

@@ -29,7 +29,7 @@ const (
 type podLink interface {
 	CheckConnected() error
 	Await(ctx context.Context, limit time.Duration) error
-	Probe(ctx context.Context, addrs []netip.Addr, wait time.Duration) (map[netip.Addr]probe.MAC, error)
+	Probe(ctx context.Context, addrs []netip.Addr, haveMoved bool) (map[netip.Addr]probe.MAC, error)
 	FindRouters(ctx context.Context, gateways []netip.Addr, hidesMAC bool) (map[netip.Addr]probe.MAC, error)
 	FindEmptyBridge() (string, error)
 	Announce(addrs []netip.Addr) error

@@ -47,8 +47,8 @@ func (l *modelLink) Await(_ context.Context, limit time.Duration) error {
 	return errors.Join(l.connectedErr, l.awaitErr)
 }
 
-func (l *modelLink) Probe(_ context.Context, addrs []netip.Addr, wait time.Duration) (map[netip.Addr]probe.MAC, error) {
-	l.note("probe %v for %v", addrs, wait)
+func (l *modelLink) Probe(_ context.Context, addrs []netip.Addr, haveMoved bool) (map[netip.Addr]probe.MAC, error) {
+	l.note("probe %v, moved: %t", addrs, haveMoved)
 	return l.findOwners(addrs), nil
 }
 

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/internal/probe"
 	"github.com/allod/allod/internal/problem"
 )
 
@@ -100,11 +99,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 			warnOfSkip("the IPs are not probed", r.IfName, err)
 			return reply, nil
 		}
-		wait := probe.FullWait
-		if order.IsBrief {
-			wait = probe.BriefWait
-		}
-		macs, err := link.Probe(ctx, targets, wait)
+		macs, err := link.Probe(ctx, targets, order.IsBrief)
 		if err != nil {
 			return reply, probeError(r.IfName, err)
 		}

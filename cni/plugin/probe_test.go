@@ -65,7 +65,7 @@ func (a probeAgent) Del(context.Context, agentapi.DelRequest) error {
 }
 
 func TestOnlyATypedProbeFailsIfItCannotRun(t *testing.T) {
-	const typed, add, probed = `"probe": true,`, "add, with probe: true; ", "add, with probe: true; wait 1.5s; probe [10.0.0.5] for 240ms"
+	const typed, add, probed = `"probe": true,`, "add, with probe: true; ", "add, with probe: true; wait 1.5s; probe [10.0.0.5], moved: false"
 	noCarrier, blocked := modelLink{connectedErr: errors.New("no carrier")}, modelLink{awaitErr: errors.New("blocked")}
 	inUse := modelLink{taken: addrs("10.0.0.5")}
 	for name, tt := range map[string]struct {
@@ -120,10 +120,10 @@ func TestBriefProbe(t *testing.T) {
 		link  modelLink
 		want  string
 	}{
-		"IPv4":         {order: agentapi.ProbeOrder{Kept: v4, IsBrief: true}, want: "probe [10.0.0.5] for 30ms"},
-		"IPv6":         {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, want: "probe [fd00::5] for 30ms; no DAD"},
-		"an answer":    {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, link: modelLink{taken: v6}, want: "probe [fd00::5] for 30ms; del"},
-		"a full probe": {order: agentapi.ProbeOrder{Kept: v6}, want: "probe [fd00::5] for 240ms"},
+		"IPv4":         {order: agentapi.ProbeOrder{Kept: v4, IsBrief: true}, want: "probe [10.0.0.5], moved: true"},
+		"IPv6":         {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, want: "probe [fd00::5], moved: true; no DAD"},
+		"an answer":    {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, link: modelLink{taken: v6}, want: "probe [fd00::5], moved: true; del"},
+		"a full probe": {order: agentapi.ProbeOrder{Kept: v6}, want: "probe [fd00::5], moved: false"},
 	} {
 		agent := orderingAgent{probeAgent{link: &tt.link}, tt.order}
 		_, err := parseNetwork(t, `"type": "macvlan"`, "").allocate(t.Context(), agent, agentapi.AddRequest{}, &tt.link)

@@ -11,10 +11,12 @@ import (
 )
 
 const (
-	// FullWait is the time that any machine gets to answer. The RFCs wait for seconds, which is too long for a pod.
-	FullWait = 240 * time.Millisecond
-	// BriefWait is enough for the kernel of a pod.
-	BriefWait = 30 * time.Millisecond
+	// fullWait is the time that any machine gets to answer. The RFCs wait for seconds, which is too long for a pod.
+	fullWait = 240 * time.Millisecond
+	// briefWait is enough for the kernel of a pod.
+	briefWait = 30 * time.Millisecond
+	// lateLinkWait is the time that a busy node gets to remove the link of a pod that has ended.
+	lateLinkWait = 500 * time.Millisecond
 
 	// Each address is probed probeCount times during the wait.
 	probeCount = 3
@@ -33,19 +35,37 @@ type segment interface {
 type inquiry struct {
 	addrs []netip.Addr
 	own   MAC
-	wait  time.Duration
+	// haveMoved says that a pod had all addresses a moment ago.
+	haveMoved bool
 	// getsAllFrames says that the link also receives frames for other MAC addresses than its own.
 	getsAllFrames bool
 	// isForGateways says that the node is about to take the addresses, and that other ADDs may ask for them too.
 	isForGateways bool
 }
 
-// findOwners asks for all addresses at once. It ends early if all are in use.
+// findOwners returns the addresses that are in use, each with its machine.
+//
+// For addresses that have just moved, a brief silence is enough. An answer is probably from the last pod's link, which its
+// main plugin removes only after the release. So it only leads to a full probe a little later.
+func (q inquiry) findOwners(ctx context.Context, lan segment) (map[netip.Addr]MAC, error) {
+	if q.haveMoved {
+		if owners, err := q.ask(ctx, lan, briefWait); err != nil || len(owners) == 0 {
+			return owners, err
+		}
+		discard := func([]byte) bool { return false }
+		if err := lan.receive(lateLinkWait, discard); err != nil {
+			return nil, fmt.Errorf("wait until the last pod's link is gone: %w", err)
+		}
+	}
+	return q.ask(ctx, lan, fullWait)
+}
+
+// ask asks for all addresses at once, for the time limit. It ends early if all are in use.
 //
 // A switch with ARP suppression answers a broadcast from its table, also for a pod that has ended. It passes a unicast
 // on. So after an answer the broadcasts pause, and the machine that the answer names is asked directly. Only an answer
 // during that time counts. Without one, the broadcasts go on.
-func (q inquiry) findOwners(ctx context.Context, lan segment) (map[netip.Addr]MAC, error) {
+func (q inquiry) ask(ctx context.Context, lan segment, limit time.Duration) (map[netip.Addr]MAC, error) {
 	owners := map[netip.Addr]MAC{}
 	answers := map[claim]bool{}
 	unicasts := map[claim]int{} // the number that was sent for each answer
@@ -58,12 +78,12 @@ func (q inquiry) findOwners(ctx context.Context, lan segment) (map[netip.Addr]MA
 				frames, inDoubt = append(frames, q.encode(answer.by, q.own, answer.addr)), append(inDoubt, answer.addr)
 			}
 		}
-		wait := q.wait / confirmCount
+		wait := limit / confirmCount
 		if len(inDoubt) == 0 {
 			if broadcasts == probeCount {
 				break
 			}
-			frames, wait = q.encodeBroadcasts(broadcasts, owners), q.wait/probeCount
+			frames, wait = q.encodeBroadcasts(broadcasts, owners), limit/probeCount
 			broadcasts++
 		}
 

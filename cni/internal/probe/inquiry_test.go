@@ -97,15 +97,28 @@ func TestFindOwners(t *testing.T) {
 	}
 }
 
-// A brief probe asks as often as a full one, and an answer gets the same wait again for its confirmation.
-func TestWaitIsSpreadOverAllQuestions(t *testing.T) {
-	for _, wait := range []time.Duration{FullWait, BriefWait} {
-		for times, machines := range [][]machine{nil, {sendsIf(afterBroadcast, encodeAnswer(other, other, v4))}} {
-			lan := &modelLAN{machines: machines}
-			_, err := inquiry{addrs: []netip.Addr{v4}, own: own, wait: wait}.findOwners(t.Context(), lan)
-			if err != nil || lan.broadcasts != probeCount || lan.waited != time.Duration(1+times)*wait {
-				t.Errorf("%v: %d broadcasts and %d unicasts in %v: %v", wait, lan.broadcasts, lan.unicasts, lan.waited, err)
-			}
+func TestProbeOfAnAddressThatHasMoved(t *testing.T) {
+	answersFor := func(d time.Duration) machine {
+		return sendsIf(func(l *modelLAN, _ MAC) bool { return l.waited < d }, encodeAnswer(other, other, v4))
+	}
+	// This link asks for its router just before it is removed.
+	asksLast := sendsIf(func(l *modelLAN, _ MAC) bool { return l.broadcasts == 1 }, broadcastProbe(other, other, v4), broadcastProbe(other, other, v4))
+	for name, tt := range map[string]struct {
+		machine    machine
+		want       MAC
+		broadcasts int
+		limit      time.Duration
+	}{
+		"nobody":                        {answersFor(0), MAC{}, probeCount, briefWait},
+		"a switch that remembers":       {sendsIf(afterBroadcast, encodeAnswer(other, other, v4)), MAC{}, probeCount, 2 * briefWait},
+		"a link that is removed late":   {answersFor(lateLinkWait), MAC{}, 1 + probeCount, time.Second},
+		"its frames are still queued":   {asksLast, MAC{}, 1 + probeCount, time.Second},
+		"a pod or machine that is left": {answersFor(time.Hour), other, 2, time.Second},
+	} {
+		lan := &modelLAN{machines: []machine{tt.machine}}
+		got, err := inquiry{addrs: []netip.Addr{v4}, own: own, haveMoved: true}.findOwners(t.Context(), lan)
+		if err != nil || got[v4] != tt.want || lan.broadcasts != tt.broadcasts || lan.waited > tt.limit {
+			t.Errorf("%s: %v, %v after %d broadcasts in %v", name, got, err, lan.broadcasts, lan.waited)
 		}
 	}
 }

@@ -66,8 +66,9 @@ func (l *Link) Await(ctx context.Context, limit time.Duration) error {
 }
 
 // Probe returns those of addrs that another machine has or is probing for, each with that machine's MAC address.
-func (l *Link) Probe(ctx context.Context, addrs []netip.Addr, wait time.Duration) (map[netip.Addr]MAC, error) {
-	return l.ask(ctx, inquiry{addrs: addrs, own: l.state.mac, wait: wait})
+// If the addresses have just moved from another pod, it waits only briefly.
+func (l *Link) Probe(ctx context.Context, addrs []netip.Addr, haveMoved bool) (map[netip.Addr]MAC, error) {
+	return l.ask(ctx, inquiry{addrs: addrs, own: l.state.mac, haveMoved: haveMoved})
 }
 
 // FindRouters returns those of the gateways that a machine has, each with its MAC address. With hidesMAC the questions
@@ -77,7 +78,7 @@ func (l *Link) FindRouters(ctx context.Context, gateways []netip.Addr, hidesMAC 
 	if hidesMAC {
 		own = MAC{0x02, 'a', 'l', ^own[3], ^own[4], ^own[5]}
 	}
-	return l.ask(ctx, inquiry{addrs: gateways, own: own, wait: FullWait, isForGateways: true})
+	return l.ask(ctx, inquiry{addrs: gateways, own: own, isForGateways: true})
 }
 
 func (l *Link) ask(ctx context.Context, q inquiry) (map[netip.Addr]MAC, error) {

@@ -24,7 +24,7 @@ func (*Link) CheckConnected() error { return errors.ErrUnsupported }
 func (*Link) Await(context.Context, time.Duration) error { return errors.ErrUnsupported }
 
 // Probe fails.
-func (*Link) Probe(context.Context, []netip.Addr, time.Duration) (map[netip.Addr]MAC, error) {
+func (*Link) Probe(context.Context, []netip.Addr, bool) (map[netip.Addr]MAC, error) {
 	return nil, errors.ErrUnsupported
 }
 
