@@ -5,7 +5,6 @@ package node
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -232,16 +231,15 @@ func TestManyDels(t *testing.T) {
 // The first checks run while the cache is still listing.
 func TestCheckOfBridgesMakesNoCall(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
-		calls := 0
-		n.beforeCall = func(memstore.Op) error {
-			n.locked(func() { calls++ })
-			return errors.New("the store does not answer")
-		}
 		n.start()
-		n.locked(func() { calls = 0 })
+		n.stop()
+		store, faults := n.mem.Client("next agent")
+		store.Spaces = n.store.Spaces
+		faults.Hook(func(_ context.Context, o memstore.Op) error {
+			t.Errorf("the check has made the call %s", o)
+			return nil
+		})
+		n.buildAllocator(store, nil) // nothing runs its cache
 		n.must(n.checkBridges(t.Context()))
-		if calls != 0 {
-			t.Errorf("the check has made %d calls", calls)
-		}
 	})
 }
