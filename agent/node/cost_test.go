@@ -235,6 +235,7 @@ func TestCheckOfBridgesMakesNoCall(t *testing.T) {
 		n.stop()
 		store, faults := n.mem.Client("next agent")
 		store.Spaces = n.store.Spaces
+		store.Spaces.Pools = store.Pools // the agent lists the pools of all spaces
 		faults.Hook(func(_ context.Context, o memstore.Op) error {
 			t.Errorf("the check has made the call %s", o)
 			return nil
