@@ -393,7 +393,13 @@ bench-crowd: build cni-plugins etcd kube-apiserver whereabouts ## many real agen
 bench-scale: root build cni-plugins etcd kube-apiserver ## the cost of agent, collector, commands, enforcer and API server at two sizes of a cluster; RUN=regexp selects, SCALE has flags, MEASURE=DIR has other programs (root)
 	$(need-net)
 	PATH=$$PATH:/usr/sbin:/sbin ALLOD_BIN=$(abspath $(or $(MEASURE),$(BIN))) \
-	  $(OPT_IN_TEST) ./test/bench/scale -run $(call quote,$(value RUN)) $(SCALE)
+	  $(OPT_IN_TEST) ./test/bench/scale -run $(call quote,$(value RUN)) -skip TestSweep $(SCALE)
+
+.PHONY: bench-sweep
+bench-sweep: root build cni-plugins etcd kube-apiserver whereabouts ## the CPU time of each command and CNI verb at the usual size and at ten times that; RUN=regexp selects dimensions, SCALE has flags, MEASURE=DIR has other programs (root)
+	$(need-net)
+	PATH=$$PATH:/usr/sbin:/sbin ALLOD_BIN=$(abspath $(or $(MEASURE),$(BIN))) \
+	  $(OPT_IN_TEST) ./test/bench/scale -run $(call quote,TestSweep/(usual|$(value RUN))) $(SCALE)
 
 .PHONY: bench-fleet
 bench-fleet: root $(KUBE_TOOLS) flannel ## what 25 and 100 real agents cost the API server, against the real flanneld; FLEET has flags, BEFORE=DIR adds other programs (root)

@@ -52,7 +52,8 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	printProgress("%s: starting an API server", t.Name())
-	c := &cluster{T: t, server: apiserver.New(t, "--profiling")}
+	// No Node has an address of this type, so the API server refuses logs and exec without dialling a kubelet.
+	c := &cluster{T: t, server: apiserver.New(t, "--profiling", "--kubelet-preferred-address-types=ExternalDNS")}
 	var err error
 	c.work, err = fixture.OpenWorkspace()
 	c.must(err)

@@ -48,6 +48,9 @@ func TestMain(m *testing.M) {
 }
 
 func printResults() {
+	if len(results) == 0 {
+		return // TestSweep has a table of its own
+	}
 	fmt.Printf("\nPrograms: %s\n\n", programs.Bin)
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 1, ' ', 0)
 	fmt.Fprintln(table, "| what\t| measured\t| budget\t|\t|\n|---\t|---\t|---\t|---\t|")

@@ -7,6 +7,7 @@ package scale
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -145,7 +146,8 @@ func makeServiceOwner(service *corev1.Service) block.Owner {
 func (s *services) readModels() {
 	s.service = s.createService()
 	s.must(s.read(v1alpha1.KindHandle, v1alpha1.HandleName(ipam.ServiceHandle(makeServiceOwner(s.service))), &s.intent))
-	s.models.affinity = s.noteBlocks()[0]
+	affinities := s.noteBlocks()
+	s.models.affinity = affinities[slices.IndexFunc(affinities, func(o v1alpha1.BlockAffinity) bool { return o.Spec.Pool == "services" })]
 	key, _, err := s.models.affinity.Affinity()
 	s.must(err)
 	s.home = key.Owner

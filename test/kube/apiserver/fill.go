@@ -22,7 +22,7 @@ import (
 const loadTimeout = 15 * time.Minute
 
 // builtinDirs has the directory in etcd of each built-in kind that Fill can write.
-var builtinDirs = map[string]string{"Node": "minions", "Pod": "pods", "Service": "services/specs", "IPAddress": "ipaddresses"}
+var builtinDirs = map[string]string{"Namespace": "namespaces", "Node": "minions", "Pod": "pods", "Service": "services/specs", "IPAddress": "ipaddresses"}
 
 // Object is an object with its apiVersion and kind.
 type Object interface {
@@ -71,6 +71,9 @@ func encodeForEtcd(o Object) (put etcdOperation, err error) {
 		put.Put.Value, err = runtime.Encode(protobuf.NewSerializer(scheme.Scheme, scheme.Scheme), o)
 	case strings.Contains(kind.Group, "."):
 		resource, _ := meta.UnsafeGuessKindToResource(kind)
+		if kind.Kind == "NetworkAttachmentDefinition" {
+			resource = Networks
+		}
 		dir = path.Join(kind.Group, resource.Resource)
 		put.Put.Value, err = json.Marshal(o)
 	default:
