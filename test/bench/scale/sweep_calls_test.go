@@ -20,7 +20,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -275,9 +274,9 @@ func (s *site) listArrivals() (arrivals []arrival, needed []apiserver.Object) {
 	}
 	add("automatic", 0, makeMAC(3<<20), netip.Addr{})
 	static := lan(1).addr(pool.V4, firstNamed-1)
-	add("static", 1, makeMAC(3<<20+1), static).Annotations[annotation.AddrsKey] = static.String()
+	add("static", 1, makeMAC(3<<20+1), static).Annotations["ipam.allod.io/ipAddrs"] = static.String()
 	sticky := add("sticky", 2, makeMAC(3<<20+2), netip.Addr{})
-	sticky.Name, sticky.GenerateName, sticky.Annotations[annotation.StickyKey] = "db-0", "db-", "Retain"
+	sticky.Name, sticky.GenerateName, sticky.Annotations["ipam.allod.io/sticky"] = "db-0", "db-", "Retain"
 	sticky.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "db", UID: makeUID("db"), Controller: new(true)}}
 	add("by MAC reservation", 3, s.hosts[3].MAC, s.hosts[3].Addrs[0])
 	vm, instance, launcher := s.makeGuest(guest{name: "new", mac: s.hosts[5].MAC, network: 5, node: realNode})

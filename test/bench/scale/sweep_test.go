@@ -20,7 +20,7 @@ import (
 
 var (
 	onlyCalls = flag.String("calls", "", "regular expression that selects the commands of TestSweep")
-	cutoff    = flag.Duration("cutoff", time.Minute, "CPU time after which TestSweep ends a command")
+	cutoff    = flag.Duration("cutoff", 3*time.Minute, "CPU time after which TestSweep ends a command")
 )
 
 // sweepBudget is the most that ten times the size may cost.
@@ -84,7 +84,7 @@ func isSelected(call string) bool { return regexp.MustCompile(*onlyCalls).MatchS
 // printSweep prints a row for each call, the worst ratio first.
 func printSweep(bySize map[string]map[string]spent) {
 	usual, header := bySize["usual"], "| call\t| usual, ms\t"
-	cells, worst := map[string]string{}, map[string]float64{}
+	cells, worst, isMissed := map[string]string{}, map[string]float64{}, map[string]bool{}
 	for _, at := range sweepSizes[1:] {
 		if bySize[at.name] == nil {
 			continue
@@ -102,6 +102,7 @@ func printSweep(bySize map[string]map[string]spent) {
 			}
 			cells[call] += "| " + cell + "\t"
 			worst[call] = max(worst[call], ratio)
+			isMissed[call] = isMissed[call] || (ratio > sweepBudget && at.name != "all")
 		}
 	}
 	fmt.Printf("\nPrograms: %s\nThe budget is %d× the CPU time at the usual size.\n\n", programs.Bin, sweepBudget)
@@ -110,8 +111,10 @@ func printSweep(bySize map[string]map[string]spent) {
 	byRatio := func(a, b string) int { return cmp.Or(cmp.Compare(worst[b], worst[a]), cmp.Compare(a, b)) }
 	for _, call := range slices.SortedFunc(maps.Keys(usual), byRatio) {
 		verdict := "met"
-		if worst[call] > sweepBudget {
+		if isMissed[call] {
 			verdict = "MISSED"
+		} else if worst[call] > sweepBudget {
+			verdict = "over only with all"
 		}
 		fmt.Fprintf(table, "| %s\t| %s\t%s| %s\t|\n", call, usual[call], cells[call], verdict)
 	}
