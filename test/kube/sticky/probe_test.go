@@ -75,10 +75,10 @@ var _ = It("A sticky IPv6 address that has just moved is probed only by Allod, a
 	const readDAD = "cat /proc/sys/net/ipv6/conf/eth0/accept_dad"
 	start := func(n *lab.Node) (dad string) {
 		p := sandbox(ctx, n, set.schedule(ctx, 0, n), set.network, "eth0")
-		must(p.Netns.Run(ctx, "echo 1 >/proc/sys/net/ipv6/conf/default/accept_dad"))
+		must(p.Run(ctx, "echo 1 >/proc/sys/net/ipv6/conf/default/accept_dad"))
 		set.run(ctx, 0, p)
 		must(router.Run(ctx, `ping -c 1 -W 3 "$1"`, p.IPs[0].String()))
-		return strings.TrimSpace(must(p.Netns.Run(ctx, readDAD)))
+		return strings.TrimSpace(must(p.Run(ctx, readDAD)))
 	}
 
 	Expect(start(c.Nodes[0])).To(Equal("1"), "the kernel must still probe a new address")
