@@ -5,6 +5,7 @@ package snapshot
 import (
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam/block"
@@ -32,21 +33,25 @@ func (s Snapshot) In(space string) Snapshot {
 
 // Spaces returns a snapshot of each address space of the store, by name. The default space comes first.
 func (s Snapshot) Spaces() []Snapshot {
-	names := []string{s.AddressSpace}
-	for _, other := range s.others {
-		names = append(names, other.AddressSpace)
-	}
-	slices.Sort(names)
-	spaces := make([]Snapshot, len(names))
-	for i, name := range names {
-		spaces[i] = s.In(name)
+	spaces := s.sortRecordsBySpace()
+	for i := range spaces {
+		spaces[i] = s.In(spaces[i].AddressSpace)
 	}
 	return spaces
 }
 
+// sortRecordsBySpace is [Snapshot.Spaces] for a caller that needs only the records of each space. It saves giving
+// each space a list of all others.
+func (s Snapshot) sortRecordsBySpace() []Snapshot {
+	spaces := append([]Snapshot{s}, s.others...)
+	slices.SortFunc(spaces, func(a, b Snapshot) int { return strings.Compare(a.AddressSpace, b.AddressSpace) })
+	return spaces
+}
+
 // Gather joins the results of list for all address spaces. For a store with one space it is list(s).
-func Gather[T any](s Snapshot, list func(Snapshot) []T) []T {
-	spaces := s.Spaces()
+func Gather[T any](s Snapshot, list func(Snapshot) []T) []T { return join(s.Spaces(), list) }
+
+func join[T any](spaces []Snapshot, list func(Snapshot) []T) []T {
 	all := slices.Clip(list(spaces[0]))
 	for _, space := range spaces[1:] {
 		all = append(all, list(space)...)
@@ -56,17 +61,17 @@ func Gather[T any](s Snapshot, list func(Snapshot) []T) []T {
 
 // AllPools returns the pools of all address spaces. Their names are unique.
 func (s Snapshot) AllPools() []pool.Pool {
-	return Gather(s, func(space Snapshot) []pool.Pool { return space.Pools })
+	return join(s.sortRecordsBySpace(), func(space Snapshot) []pool.Pool { return space.Pools })
 }
 
 // AllReservations returns the reservations of all address spaces. Their names are unique.
 func (s Snapshot) AllReservations() []pool.Reservation {
-	return Gather(s, func(space Snapshot) []pool.Reservation { return space.Reservations })
+	return join(s.sortRecordsBySpace(), func(space Snapshot) []pool.Reservation { return space.Reservations })
 }
 
 // AllBlocks returns the blocks of all address spaces. Several of them can have the same CIDR.
 func (s Snapshot) AllBlocks() []Block {
-	return Gather(s, func(space Snapshot) []Block { return space.Blocks })
+	return join(s.sortRecordsBySpace(), func(space Snapshot) []Block { return space.Blocks })
 }
 
 // NewFinders returns a [Finder] for each address space, by its name.

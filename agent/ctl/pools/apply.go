@@ -33,7 +33,7 @@ func (c ClusterEditor) Apply(ctx context.Context, objects []v1alpha1.Object, p *
 	if err != nil {
 		return nil, cli.NothingChanged(err)
 	}
-	rehearsed, err := c.rehearseObjects(ctx, before, objects)
+	rehearsed, err := c.rehearseObjects(ctx, before, objects, p)
 	if err != nil {
 		return nil, cli.NothingChanged(err)
 	}
@@ -45,7 +45,7 @@ func (c ClusterEditor) Apply(ctx context.Context, objects []v1alpha1.Object, p *
 			return nil, fmt.Errorf("restore %s: %w. No IP is lost; apply the same manifests again", store.Ref{Kind: store.KindPool, Name: name}, c.Diagnose(err))
 		}
 	}
-	done, err := c.writeAll(ctx, objects)
+	done, err := c.writeAll(ctx, objects, p)
 	describeWrites(done, before, objects)
 	if err != nil {
 		return done, err
@@ -143,7 +143,8 @@ func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {
 
 // rehearseObjects checks the rules between objects, and asks the API server whether it would accept every write. It
 // returns the results that the writes would have. before is the content of the store.
-func (c ClusterEditor) rehearseObjects(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object) ([]Applied, error) {
+func (c ClusterEditor) rehearseObjects(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
+	defer p.Clear()
 	var pools []pool.Pool
 	var errs []error
 	for _, space := range listAffectedSpaces(objects) {
@@ -153,7 +154,8 @@ func (c ClusterEditor) rehearseObjects(ctx context.Context, before snapshot.Snap
 	stored, applied := before.AllReservations(), reservationsAfter(snapshot.Snapshot{}, objects)
 	errs = append(errs, checkNoListIsReplaced(stored, applied), checkNoSelectorIsDropped(stored, applied))
 	var done []Applied
-	for _, o := range objects {
+	for i, o := range objects {
+		p.Count("checking object %d of %d", i+1, len(objects))
 		a, err := c.writeObject(ctx, c.DryRunTables(), o)
 		if err != nil {
 			errs = append(errs, cli.PrefixErrors(store.RefOf(o).String(), err))
@@ -195,9 +197,11 @@ func (c ClusterEditor) writeObject(ctx context.Context, s datastore.Store, o v1a
 
 // writeAll writes the objects. After the first failure it stops, and names the objects that it did
 // not write.
-func (c ClusterEditor) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Applied, error) {
+func (c ClusterEditor) writeAll(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
+	defer p.Clear()
 	var done []Applied
 	for i, o := range objects {
+		p.Count("writing object %d of %d", i+1, len(objects))
 		a, err := c.writeObject(ctx, c.Records.Store(), o)
 		if err == nil {
 			done = append(done, a)
@@ -312,7 +316,7 @@ func (c ClusterEditor) DryRunApply(ctx context.Context, objects []v1alpha1.Objec
 	if err != nil {
 		return nil, err
 	}
-	done, err := c.rehearseObjects(ctx, before, objects)
+	done, err := c.rehearseObjects(ctx, before, objects, p)
 	if err != nil {
 		return nil, err
 	}
