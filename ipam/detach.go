@@ -25,6 +25,9 @@ type DetachRequest struct {
 	// Node narrows the search to the blocks that belong to this node or have one of its addresses. With ""
 	// all blocks are searched.
 	Node string
+	// AnsweredBy is the MAC address of a machine that has answered the attachment's probe. A sticky address notes it until its
+	// next pod, which must not assume that only the last pod could answer.
+	AnsweredBy string
 	// Checker may be nil. Netns, the path of the sandbox's network namespace, is only for the Checker.
 	Checker DetachChecker
 	Netns   string
@@ -100,8 +103,9 @@ func (c *Client) detachIn(ctx context.Context, q datastore.Query, r DetachReques
 			endsWithPod := isKnownByPod(s.Active) && s.Handle == WorkloadHandle(r.Namespace, r.Pod)
 			return RulesOf(s.Type).AtDEL == DELReleases && (endsWithPod || narrowed.EndsSandboxOf(s))
 		},
-		cleared: func(o block.Owner) bool { return narrowed.Ends(o.Attachment(), false) || isKnownByPod(o) },
-		kept:    map[netip.Addr]bool{},
+		cleared:    func(o block.Owner) bool { return narrowed.Ends(o.Attachment(), false) || isKnownByPod(o) },
+		kept:       map[netip.Addr]bool{},
+		answeredBy: r.AnsweredBy,
 	}
 	for _, e := range list {
 		for addr, s := range e.Value.All() {

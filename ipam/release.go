@@ -163,6 +163,8 @@ type releaseFilter struct {
 	cleared func(block.Owner) bool
 	// kept are addresses that stay as they are, although the other two select them.
 	kept map[netip.Addr]bool
+	// answeredBy is DetachRequest.AnsweredBy.
+	answeredBy string
 }
 
 // selects reports whether f would release s, or remove a sandbox from it.
@@ -197,6 +199,9 @@ func (f releaseFilter) apply(b, listed block.Block, now time.Time) (next block.B
 		})
 		if update == (block.OwnerUpdate{}) {
 			continue
+		}
+		if s.IsSticky() && update.Active != nil {
+			update.Active.MAC = f.answeredBy
 		}
 		var err error
 		next, _, err = next.SetOwner(addr, update, block.OwnerPrecondition{}, now) // refuses a cooling address

@@ -169,10 +169,11 @@ func (a *assigner) isHeldByOtherPod(h allocation) bool {
 	return h.slot.IsSticky() && !h.slot.Retained() && h.slot.Active.PodUID != a.req.Owner.PodUID
 }
 
-// hadRecentPod reports whether s is a sticky address that another pod has left within the last minute. The request's own pod
-// does not count: its last ADD may have failed because another machine has answered for the address.
+// hadRecentPod reports whether s is a sticky address that another pod has left within the last minute. A pod whose ADD has
+// failed never had the address. That may be the request's own pod, or one whose probe another machine has answered.
 func (a *assigner) hadRecentPod(s block.Slot) bool {
-	return s.Retained() && s.Active.PodUID != a.req.Owner.PodUID && a.home.Store.Clock.Since(s.ChangedAt()).Abs() < time.Minute
+	hasNotFailed := s.Active.PodUID != a.req.Owner.PodUID && s.Active.MAC == ""
+	return s.Retained() && hasNotFailed && a.home.Store.Clock.Since(s.ChangedAt()).Abs() < time.Minute
 }
 
 // hasUncheckedPod reports whether another pod has got h since findStickyAnywhere checked the pods.

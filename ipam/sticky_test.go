@@ -370,29 +370,34 @@ func TestStickyAddressHadRecentPod(t *testing.T) {
 	again := inSet("node-a", 1)
 	again.Owner.ContainerID = "again"
 	for name, tt := range map[string]struct {
-		next     AttachRequest
-		idle     time.Duration
-		lacksDEL bool
-		want     bool
+		next       AttachRequest
+		idle       time.Duration
+		lacksDEL   bool
+		answeredBy string
+		want       bool
 	}{
-		"the next pod":                  {next: inSet("node-a", 2), idle: 59 * time.Second, want: true},
-		"on another node":               {next: inSet("node-b", 2), want: true},
-		"a minute later":                {next: inSet("node-a", 2), idle: 61 * time.Second},
-		"after a clock that ran ahead":  {next: inSet("node-a", 2), idle: -time.Hour},
-		"the same pod, after a refusal": {next: again},
-		"the last pod had no DEL":       {next: displacing(inSet("node-b", 2)), lacksDEL: true},
+		"the next pod":                     {next: inSet("node-a", 2), idle: 59 * time.Second, want: true},
+		"on another node":                  {next: inSet("node-b", 2), want: true},
+		"a minute later":                   {next: inSet("node-a", 2), idle: 61 * time.Second},
+		"after a clock that ran ahead":     {next: inSet("node-a", 2), idle: -time.Hour},
+		"the same pod, after a refusal":    {next: again},
+		"a machine has answered its probe": {next: inSet("node-b", 2), answeredBy: "02:00:00:00:00:07"},
+		"the last pod had no DEL":          {next: displacing(inSet("node-b", 2)), lacksDEL: true},
 	} {
 		w, first := stickyWorld(t), inSet("node-a", 1)
 		if got, err := w.c.Attach(t.Context(), first); err != nil || got.V4[0].HadRecentPod {
 			t.Fatalf("the first pod: %+v, %v", got, err)
 		}
 		if !tt.lacksDEL {
-			w.clock.SetTime(w.clock.Now().Add(24 * time.Hour)) // The time counts from the DEL.
-			w.mustDetach(first.Owner)
+			w.clock.SetTime(w.clock.Now().Add(24 * time.Hour))       // The time counts from the DEL.
+			for _, answeredBy := range []string{tt.answeredBy, ""} { // the plugin's DEL, and the runtime's
+				_, err := w.c.Detach(t.Context(), DetachRequest{Attachment: first.Owner.Attachment(), AnsweredBy: answeredBy})
+				w.create(nil, err)
+			}
 		}
 		w.clock.SetTime(w.clock.Now().Add(tt.idle))
 		got, err := w.c.Attach(t.Context(), tt.next)
-		if err != nil || got.V4[0].HadRecentPod != tt.want || got.V6[0].HadRecentPod != tt.want {
+		if err != nil || got.V4[0].HadRecentPod != tt.want || got.V6[0].HadRecentPod != tt.want || w.slot(got.V4[0].Addr).Active.MAC != "" {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}

@@ -150,12 +150,18 @@ func (n *simNode) addAndProbe(s *sandbox, i *iface, r agentapi.AddRequest) (repl
 		}
 	}
 	if mustRelease {
-		del := agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod}
+		answer, _ := errors.AsType[answerError](err)
+		del := agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod, AnsweredBy: answer.MAC}
 		_, errDel := n.serve(r.AddressSpace, "", func(ctx context.Context, b agentapi.Backend) error { return b.Del(ctx, del) })
 		err = errors.Join(err, errDel)
 	}
 	return reply, by, err
 }
+
+// answerError fails an ADD because of an answer to its probe.
+type answerError struct{ agentapi.OtherMachine }
+
+func (e answerError) Error() string { return e.String() }
 
 // probe returns the report for the plugin's next request. It is an error if a machine answers for a kept address.
 func (w *world) probe(s *sandbox, i *iface, order agentapi.ProbeOrder, last agentapi.ProbeReport) (*agentapi.ProbeReport, error) {
@@ -180,7 +186,7 @@ func (w *world) probe(s *sandbox, i *iface, order agentapi.ProbeOrder, last agen
 		}
 		answer := agentapi.OtherMachine{Addr: addr, MAC: mac}
 		if !slices.Contains(order.New, addr) || len(next.Earlier) >= maxAnswers {
-			return nil, errors.New(answer.String())
+			return nil, answerError{answer}
 		}
 		next.Found = append(next.Found, answer)
 	}

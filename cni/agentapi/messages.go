@@ -187,6 +187,8 @@ type DelRequest struct {
 	AddressSpace string `json:"addressSpace,omitempty"`
 	// Netns is the path of the sandbox's network namespace, or "" if it has none any more.
 	Netns string `json:"netns,omitempty"`
+	// AnsweredBy is the MAC address of the machine whose answer to a probe has failed the attachment's ADD, or "".
+	AnsweredBy string `json:"answeredBy,omitempty"`
 	// IsFromRuntime says that the request comes straight from the runtime. It then matches the sandbox and interface under
 	// any name of the network, which may have been edited since the ADD. The field is neither sent nor queued: by the time of
 	// a replay the sandbox may have an interface of this name on another network.

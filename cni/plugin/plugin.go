@@ -142,7 +142,7 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (_ types.Result, err er
 		}
 		// No network is subject to both checks: one is for those with isGateway, and the other for those without.
 		if err := cmp.Or(conf.checkGatewaysAreFree(ctx, r.IfName, link, reply, listHostAddrs), conf.checkTargetHasUplink(r.IfName, link, reply)); err != nil {
-			releaseRefused(ctx, b, r)
+			releaseRefused(ctx, b, r, "")
 			return err
 		}
 		return conf.releaseUnlessReady(ctx, b, r)

@@ -58,11 +58,12 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 	marker := c.probeMarkerOf(r.Attachment, r.Pod)
 	unfinished, mustRelease := marker.read()
 	r.Probe = &agentapi.ProbeReport{WasInterrupted: mustRelease, Unprobed: unfinished.New}
+	var answeredBy string // for a kept address
 	defer func() {
 		if err == nil {
 			marker.remove()
 		} else if mustRelease {
-			releaseRefused(ctx, b, r)
+			releaseRefused(ctx, b, r, answeredBy)
 		}
 	}()
 
@@ -117,6 +118,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 			isNew := slices.Contains(order.New, addr)
 			switch {
 			case isInUse && !isNew:
+				answeredBy = otherMachine.MAC
 				return reply, tryAgainError(otherMachine.String(),
 					`the address stays reserved for this pod or VM; stop its earlier pod if that still runs, remove the address from `+
 						`that machine, or give the address up with "`+problem.OwnCommand("release --force %s", addr.String()).For(program)+`"; `+proxyAdvice)

@@ -59,8 +59,8 @@ func (a probeAgent) Add(_ context.Context, r agentapi.AddRequest) (agentapi.AddR
 	return agentapi.AddReply{Probe: &agentapi.ProbeOrder{New: addrs("10.0.0.5")}}, nil
 }
 
-func (a probeAgent) Del(context.Context, agentapi.DelRequest) error {
-	a.link.note("del")
+func (a probeAgent) Del(_ context.Context, r agentapi.DelRequest) error {
+	a.link.note("%s", strings.TrimSpace("del "+r.AnsweredBy))
 	return nil
 }
 
@@ -82,7 +82,7 @@ func TestOnlyATypedProbeFailsIfItCannotRun(t *testing.T) {
 		"implied, and abandoned":     {link: blocked, isAbandoned: true, want: add + "wait 1.5s; del", fails: true},
 		"typed, without a carrier":   {ipam: typed, link: noCarrier, want: add + "wait 40s; del", fails: true},
 		"a static IP is in use":      {link: inUse, want: probed + "; " + add + "del", fails: true},
-		"a sticky IP is in use":      {link: inUse, isKept: true, want: probed + "; del", fails: true},
+		"a sticky IP is in use":      {link: inUse, isKept: true, want: probed + "; del 02:00:00:00:00:07", fails: true},
 	} {
 		c := parseNetwork(t, `"type": "macvlan"`, tt.ipam)
 		if tt.lacksMarker {
@@ -122,7 +122,7 @@ func TestBriefProbe(t *testing.T) {
 	}{
 		"IPv4":         {order: agentapi.ProbeOrder{Kept: v4, IsBrief: true}, want: "probe [10.0.0.5], moved: true"},
 		"IPv6":         {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, want: "probe [fd00::5], moved: true; no DAD"},
-		"an answer":    {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, link: modelLink{taken: v6}, want: "probe [fd00::5], moved: true; del"},
+		"an answer":    {order: agentapi.ProbeOrder{Kept: v6, IsBrief: true}, link: modelLink{taken: v6}, want: "probe [fd00::5], moved: true; del 02:00:00:00:00:07"},
 		"a full probe": {order: agentapi.ProbeOrder{Kept: v6}, want: "probe [fd00::5], moved: false"},
 	} {
 		agent := orderingAgent{probeAgent{link: &tt.link}, tt.order}

@@ -56,6 +56,6 @@ func (c Conf) releaseUnlessReady(ctx context.Context, b agentapi.Backend, r agen
 	if notReady == nil {
 		return nil
 	}
-	releaseRefused(ctx, b, r)
+	releaseRefused(ctx, b, r, "")
 	return notReady
 }

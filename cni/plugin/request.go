@@ -104,11 +104,12 @@ func checkReply(r agentapi.AddRequest, reply agentapi.AddReply) error {
 // releaseTimeout limits the release after a failed ADD, whose own time may be over.
 const releaseTimeout = 10 * time.Second
 
-// releaseRefused releases the addresses of an ADD that the backend has served and the plugin refuses.
-func releaseRefused(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) {
+// releaseRefused releases the addresses of an ADD that the backend has served and the plugin refuses. answeredBy is
+// as in the DelRequest.
+func releaseRefused(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest, answeredBy string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
-	if err := b.Del(ctx, agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod}); err != nil {
+	if err := b.Del(ctx, agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod, AnsweredBy: answeredBy}); err != nil {
 		slog.Warn("the addresses of a refused ADD stay allocated until the runtime's DEL", "err", err)
 	}
 }

@@ -98,6 +98,6 @@ func (s *Server) detach(ctx context.Context, r agentapi.DelRequest) error {
 func ToDetachRequest(r agentapi.DelRequest) ipam.DetachRequest {
 	return ipam.DetachRequest{
 		Attachment: block.Attachment(r.Attachment), AnyNetwork: r.IsFromRuntime, Netns: r.Netns,
-		Namespace: r.Pod.Namespace, Pod: r.Pod.Name, PodUID: r.Pod.UID,
+		Namespace: r.Pod.Namespace, Pod: r.Pod.Name, PodUID: r.Pod.UID, AnsweredBy: r.AnsweredBy,
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 )
 
 // WordError returns the error of a failed ADD, with its CNI code and its [problem.Cause]. On a cluster the text has the
@@ -127,6 +128,9 @@ func (e rewordedError) Unwrap() error { return e.cause }
 func describeOutage(err error) string {
 	if name := findFailedWebhook(err); name != "" {
 		return "the admission webhook " + name + ` is down, and blocks Allod's writes; "kubectl allod status" prints the command that exempts them: `
+	}
+	if errors.Is(err, datastore.ErrBusy) {
+		return "the API server's flow control has rejected Allod's write: "
 	}
 	call, ok := errors.AsType[*url.Error](err)
 	if !ok {

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -166,5 +167,17 @@ func TestOnlyAWholePoolOrOneRangeIsCalledFull(t *testing.T) {
 	}
 	if err.Found = 1; listFullParts(err) != nil {
 		t.Error("pools are full although the search has found an address")
+	}
+}
+
+func TestThrottledAddStartsWithItsCause(t *testing.T) {
+	if describeOutage(fmt.Errorf("claim a block: %w", datastore.ErrBusy)) == "" {
+		t.Error("the error starts with the step that has failed")
+	}
+}
+
+func TestDelPassesTheOtherMachineOn(t *testing.T) {
+	if got := ToDetachRequest(agentapi.DelRequest{AnsweredBy: otherMachineMAC}); got.AnsweredBy != otherMachineMAC {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -39,7 +39,7 @@ type Owner struct {
 	Retention    Retention
 	Named        string // the families whose pools or addresses the request of a sticky pod named: "IPv4,IPv6"
 	Replaces     string // sticky addresses that did not suit this pod, separated by commas; for people
-	MAC          string // of the other machine that has a [Foreign] address
+	MAC          string // of the other machine that has a [Foreign] address, or that has failed the last ADD of a retained one
 	SeenFrom     string // the node whose probe the other machine answered; unlike Node, it gets no route
 	Claim        string // name of the ResourceClaim of a [DRA] address, in Namespace
 }

@@ -269,7 +269,10 @@ func NewAddressRow(s snapshot.Snapshot, b snapshot.Block, addr netip.Addr, slot 
 		VMUID: slot.Active.VMUID, Alternate: newAlternateRow(slot.Alternate),
 		Keeper: string(slot.Keeper()), Retention: string(slot.Active.Retention),
 		Service: slot.Active.Service, ServiceUID: slot.Active.ServiceUID, SharingKey: slot.Active.SharingKey,
-		AddressSpace: s.AddressSpace, Range: nameRangeOf(p, addr), MAC: slot.Active.MAC, SeenFrom: slot.Active.SeenFrom,
+		AddressSpace: s.AddressSpace, Range: nameRangeOf(p, addr), SeenFrom: slot.Active.SeenFrom,
+	}
+	if !slot.IsSticky() { // There it is not the MAC address of the owner.
+		r.MAC = slot.Active.MAC
 	}
 	if slot.Seq != 0 {
 		r.Sequence = strconv.FormatUint(slot.Seq, 10)

@@ -55,6 +55,8 @@ var _ = It("ipam.probe replaces a new address that is in use, and keeps a retain
 	second := successor()
 	Expect(second.TryAdd(ctx)).To(MatchError(containing("10.142.0.3", mac, "stays reserved")))
 	Expect(second.Del(ctx)).To(Succeed())
+	Expect(c.Server.Kubectl(ctx, "get", "ipamblocks.ipam.allod.io", "-o", "json")).To(MatchRegexp(`type=sticky .* mac=`+mac), "the next pod needs a full probe")
+	Expect(c.run(ctx, "who-has", "10.142.0.3", "-o", "json")).To(And(ContainSubstring("probed-0"), Not(ContainSubstring(`"mac": "`+mac))))
 	must(machine.Run(ctx, "ip address flush dev eth0"))
 	Expect(second.Add(ctx)).To(Succeed())
 	Expect(second.IPs).To(Equal(first.IPs))
