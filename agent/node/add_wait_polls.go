@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/allod/allod/gc/owner"
@@ -26,22 +27,25 @@ const holderPollPause = 200 * time.Millisecond
 // blockPolls has the next read of each block for which ADDs wait. All of them share that read.
 type blockPolls struct {
 	mu   sync.Mutex
-	next map[netip.Prefix]blockPoll
+	next map[netip.Prefix]*blockPoll
 }
 
 type blockPoll struct {
-	due  time.Time
-	read func() (block.Block, error) // only the first call asks the store
+	due       time.Time
+	hasReader atomic.Bool   // the first ADD that wakes up reads for all
+	done      chan struct{} // closed when block and err are set
+	block     block.Block
+	err       error
 }
 
-// join returns the next poll of a block. If none is planned, it plans one with read.
-func (p *blockPolls) join(cidr netip.Prefix, read func() (block.Block, error)) blockPoll {
+// join returns the next poll of a block. If none is planned, it plans one.
+func (p *blockPolls) join(cidr netip.Prefix) *blockPoll {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(p.next, func(_ netip.Prefix, poll blockPoll) bool { return !poll.due.After(now) })
+	maps.DeleteFunc(p.next, func(_ netip.Prefix, poll *blockPoll) bool { return !poll.due.After(now) })
 	if _, isPlanned := p.next[cidr]; !isPlanned {
-		p.next[cidr] = blockPoll{now.Add(holderPollPause), sync.OnceValues(read)}
+		p.next[cidr] = &blockPoll{due: now.Add(holderPollPause), done: make(chan struct{})}
 	}
 	return p.next[cidr]
 }
@@ -87,12 +91,20 @@ func (a *agentAdd) awaitBlockPoll(ctx context.Context, addr netip.Addr) (none bl
 	if err != nil {
 		return none, err
 	}
-	shared := context.WithoutCancel(ctx) // This ADD may end before the others.
-	poll := a.space.blockPolls.join(cidr, func() (block.Block, error) { return a.readBlock(shared, cidr) })
+	poll := a.space.blockPolls.join(cidr)
 	if !a.backend.pause(ctx, time.Until(poll.due)) {
 		return none, context.Canceled
 	}
-	return poll.read()
+	if !poll.hasReader.Swap(true) {
+		poll.block, poll.err = a.readBlock(context.WithoutCancel(ctx), cidr) // This ADD may end before the others.
+		close(poll.done)
+	}
+	select {
+	case <-poll.done:
+		return poll.block, poll.err
+	case <-ctx.Done():
+		return none, context.Cause(ctx)
+	}
 }
 
 func (a *agentAdd) readBlock(ctx context.Context, cidr netip.Prefix) (block.Block, error) {

@@ -281,7 +281,7 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 // buildSpace makes the parts that serve the address space of store.
 func (a *Agent) buildSpace(store datastore.Store) *space {
 	name, node := store.Spaces.Name, pool.Node{Name: a.settings.Name}
-	s := &space{node: node.Name, log: a.log, blockPolls: blockPolls{next: map[netip.Prefix]blockPoll{}}}
+	s := &space{node: node.Name, log: a.log, blockPolls: blockPolls{next: map[netip.Prefix]*blockPoll{}}}
 	if name != "" {
 		s.log = a.log.With("addressSpace", name)
 	}
