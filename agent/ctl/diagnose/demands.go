@@ -198,16 +198,18 @@ func (f HealthFacts) listPoolsForAnyOwner() []pool.Pool {
 // canServeByName reports whether pods get an IP if an annotation names a pool or a range. Some clusters have only
 // such pods.
 func canServeByName(pools []pool.Pool, r pool.Request) bool {
-	if len(r.Requested) > 0 {
-		return false
-	}
+	var names []string
 	for _, p := range pools {
-		r.Requested = append(r.Requested, p.Name)
+		if !slices.Contains(p.RequestedRanges(r.Requested), "") { // The network names other pools, or only a range.
+			continue
+		}
+		names = append(names, p.Name)
 		for _, part := range p.Spec.Ranges {
-			r.Requested = append(r.Requested, p.Name+output.Prefixed("/", part.Name))
+			names = append(names, p.Name+output.Prefixed("/", part.Name))
 		}
 	}
-	return len(pool.Select(pools, r).Pools) > 0
+	r.Requested = names
+	return len(names) > 0 && len(pool.Select(pools, r).Pools) > 0
 }
 
 // addPoolsOverNodes warns of a pool for routed pods that contains the IP of a node. The collector reserves that

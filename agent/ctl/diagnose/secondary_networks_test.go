@@ -288,10 +288,12 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.addPool("six", "fd00:10::/64")
 			f.defineLAN(`"type": "allod", "ipv6Pools": ["six"]`)
 		}, ""},
-		"an unused family":    {func(f *HealthFacts) { f.defineLAN(`"type": "allod", "families": ["IPv4"], "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
-		"Calico's range":      {func(f *HealthFacts) { f.runPod("192.168.10.9", nil) }, "warning PoolSharedWithPlugin [shop/web]"},
-		"an eth0 from an ADD": {func(f *HealthFacts) { f.runPod("192.168.10.0", nil); f.fillPool(t, f.defaultPool(), 1) }, ""},
-		"another IPAM":        {func(f *HealthFacts) { f.runPod(own, has); f.defineLAN(other) }, "warning PoolSharedWithPlugin [shop/web]"},
+		"only a range for static IPs": {func(f *HealthFacts) { f.addStaticPool(); f.defineLAN(`"type": "allod", "ipv4Pools": ["fixed"]`) }, ""},
+		"a misspelt range":            {func(f *HealthFacts) { f.addStaticPool(); f.defineLAN(`"type": "allod", "ipv4Pools": ["fixed/sattic"]`) }, "warning NoPoolForNetwork []"},
+		"an unused family":            {func(f *HealthFacts) { f.defineLAN(`"type": "allod", "families": ["IPv4"], "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
+		"Calico's range":              {func(f *HealthFacts) { f.runPod("192.168.10.9", nil) }, "warning PoolSharedWithPlugin [shop/web]"},
+		"an eth0 from an ADD":         {func(f *HealthFacts) { f.runPod("192.168.10.0", nil); f.fillPool(t, f.defaultPool(), 1) }, ""},
+		"another IPAM":                {func(f *HealthFacts) { f.runPod(own, has); f.defineLAN(other) }, "warning PoolSharedWithPlugin [shop/web]"},
 		"only the ends are left": {func(f *HealthFacts) {
 			f.defaultPool().Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"192.168.10.0"}}}
 			f.defaultPool().Spec = f.defaultPool().Spec.WithDefaults()
@@ -448,4 +450,12 @@ func TestTunnelsAreNotAdvisedBesideAnotherPlugin(t *testing.T) {
 	if l, _ := f.ListTunnels(problem.Agent); l.Problems[0].Message.String() == advised {
 		t.Errorf("got %+v", l.Problems)
 	}
+}
+
+// addStaticPool adds the pool "fixed", whose only range has a name.
+func (f *HealthFacts) addStaticPool() {
+	f.addPool("fixed", "10.9.0.0/24")
+	spec := &f.snapshot.value.Pools[len(f.snapshot.value.Pools)-1].Spec
+	spec.Ranges = []pool.AddressRange{{Name: "static", Addresses: []pool.Interval{"10.9.0.16/28"}}}
+	*spec = spec.WithDefaults()
 }
