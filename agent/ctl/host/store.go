@@ -140,7 +140,7 @@ func copyTables(to, from kv.Tx) error {
 func (b embeddedStore) Delete(ctx context.Context, refs []store.Ref, _ time.Duration, p *output.Progress) ([]store.Ref, error) {
 	var refused error
 	err := b.changePools(ctx, p, func(tx kv.Tx) error {
-		refused = pools.DeleteInTransaction(ctx, kv.New(kv.Within(tx), kv.Options{}), refs)
+		refused = pools.DeleteInTransaction(ctx, tx, refs)
 		return refused
 	})
 	switch {

@@ -55,15 +55,23 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 }
 
 // warnOfOtherSpaces warns about each applied reservation that contains addresses of a pool in another address
-// space, to which it does not apply. It stays silent if that pool never assigns these addresses anyway.
+// space, to which it does not apply. It stays silent if that pool never assigns these addresses anyway, or if the reservation
+// names an address space with a pool for it.
 func warnOfOtherSpaces(done []Applied, pools []pool.Pool, reservations []pool.Reservation) {
 	for _, r := range reservations {
 		a := resultOfReservation(done, r.Name)
 		if a == nil {
 			continue
 		}
+		cidrs := r.Prefixes()
+		isMeant := func(p pool.Pool) bool {
+			return p.Spec.AddressSpace == r.AddressSpace && slices.ContainsFunc(cidrs, p.Spec.CIDR.Overlaps)
+		}
+		if r.AddressSpace != "" && slices.ContainsFunc(pools, isMeant) {
+			continue
+		}
 		var wanted []pool.Occupied
-		for _, cidr := range r.Prefixes() {
+		for _, cidr := range cidrs {
 			wanted = append(wanted, pool.Occupied{CIDR: cidr})
 		}
 		for _, p := range pools {
@@ -82,14 +90,18 @@ func warnOfOtherSpaces(done []Applied, pools []pool.Pool, reservations []pool.Re
 
 // warnOfMACReservations warns about the applied MAC reservations whose interfaces will not get their IPs.
 func warnOfMACReservations(done []Applied, pools []pool.Pool, reservations []pool.Reservation) {
-	reserved := pool.IndexReservations(reservations)
+	bySpace := map[string]*pool.ReservationIndex{}
 	for _, r := range reservations {
 		a := resultOfReservation(done, r.Name)
 		if a == nil {
 			continue
 		}
+		if bySpace[r.AddressSpace] == nil {
+			isOfOtherSpace := func(o pool.Reservation) bool { return o.AddressSpace != r.AddressSpace }
+			bySpace[r.AddressSpace] = pool.IndexReservations(slices.DeleteFunc(slices.Clone(reservations), isOfOtherSpace))
+		}
 		// A conflict counts for the later reservation, so the applied one goes last.
-		others := slices.DeleteFunc(reserved.Narrow(r.Prefixes()...), func(o pool.Reservation) bool { return o.Name == r.Name || o.AddressSpace != r.AddressSpace })
+		others := slices.DeleteFunc(bySpace[r.AddressSpace].Narrow(r.Prefixes()...), func(o pool.Reservation) bool { return o.Name == r.Name })
 		for _, f := range permit.FindReservationFaults(append(others, r), pools) {
 			if f.Reservation == r.Name {
 				a.Risks = append(a.Risks, "has a MAC reservation that does not apply: "+f.What)

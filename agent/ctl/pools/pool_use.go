@@ -32,6 +32,13 @@ func listBlocksAndAffinities(ctx context.Context, s datastore.Store, p pool.Pool
 	if affinities, err = s.Affinities.List(ctx, datastore.Query{Strict: true}); err != nil {
 		return nil, nil, err
 	}
+	blocks = slices.DeleteFunc(blocks, func(e datastore.Entry[netip.Prefix, block.Block]) bool { return !p.Spec.CIDR.Overlaps(e.Key) })
+	affinities = slices.DeleteFunc(affinities, func(e datastore.Entry[datastore.AffinityKey, datastore.Affinity]) bool {
+		return !p.Spec.CIDR.Overlaps(e.Key.CIDR)
+	})
+	if len(blocks)+len(affinities) == 0 {
+		return nil, nil, nil
+	}
 	pools, err := s.Pools.List(ctx, datastore.Query{})
 	if err != nil {
 		return nil, nil, err

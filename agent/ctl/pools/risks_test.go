@@ -125,6 +125,19 @@ func TestWarnOfOtherSpaces(t *testing.T) {
 	}
 }
 
+func TestNoWarningOfAReservationThatNamesTheSpaceOfItsPool(t *testing.T) {
+	other, blue := snapshottest.Pool(), snapshottest.Pool()
+	blue.Name, blue.Spec.AddressSpace = "blue", "blue"
+	for space, wantRisks := range map[string]int{"blue": 0, "bleu": 2, "": 1} {
+		r := pool.Reservation{Name: "routers", AddressSpace: space, CIDRs: []netip.Prefix{netip.MustParsePrefix("10.64.2.0/25")}}
+		done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: r.Name}}}
+		warnOfOtherSpaces(done, []pool.Pool{other, blue}, []pool.Reservation{r})
+		if len(done[0].Risks) != wantRisks {
+			t.Errorf("in %q: got %q, want %d risks", space, done[0].Risks, wantRisks)
+		}
+	}
+}
+
 func TestWarnOfMACReservations(t *testing.T) {
 	with := func(name, mac, addr string) pool.Reservation {
 		return pool.Reservation{Name: name, Hosts: []pool.MACReservation{{MAC: mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}}}

@@ -12,11 +12,16 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
 )
 
-// DeleteInTransaction deletes objects from s, which is a transaction of an embedded store. The error names
-// every refused object; the caller must then end the transaction without a write.
-func DeleteInTransaction(ctx context.Context, s datastore.Store, refs []store.Ref) error {
+// DeleteInTransaction deletes objects in tx. The error names every refused object; the caller must then end the
+// transaction without a write.
+func DeleteInTransaction(ctx context.Context, tx kv.Tx, refs []store.Ref) error {
+	return kv.Batch(tx, kv.Options{}, func(s datastore.Store) error { return deleteObjects(ctx, s, refs) })
+}
+
+func deleteObjects(ctx context.Context, s datastore.Store, refs []store.Ref) error {
 	var errs []error
 	for _, r := range refs {
 		var err error

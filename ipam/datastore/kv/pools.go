@@ -85,6 +85,9 @@ func (e *engine) checkPoolUnused(tx Tx, p pool.Pool) error {
 	if err := p.CheckFeatures(); err != nil { // it may have records that this version cannot see
 		return err
 	}
+	if cidrs, err := listCIDRs(tx); err != nil || !slices.ContainsFunc(cidrs, p.Spec.CIDR.Overlaps) {
+		return err
+	}
 	s, err := loadPools(tx)
 	if err != nil {
 		return err
