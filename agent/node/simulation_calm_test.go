@@ -113,7 +113,9 @@ func (w *world) hasFreeIP(p pod, i *iface) bool {
 		}
 	}
 	if named := w.listNamed(p, i); len(named) > 0 {
-		return !slices.ContainsFunc(named, func(addr netip.Addr) bool { return w.isKeptByForeignPod(place{"", addr}) })
+		return !slices.ContainsFunc(named, func(addr netip.Addr) bool {
+			return w.isKeptByForeignPod(place{"", addr}) || w.findForeignGuest(p, addr) != nil
+		})
 	}
 	if slices.ContainsFunc(w.listKept(p, i), netip.Addr.Is4) {
 		return true
@@ -155,6 +157,21 @@ func (w *world) listNamed(p pod, i *iface) []netip.Addr {
 func (w *world) isKeptByForeignPod(at place) bool {
 	s := w.judge.records[at]
 	return w.isOnForeignNetwork(at) && (s.State != block.Allocated || slices.Contains(foreignPods, s.Active.Pod))
+}
+
+// findForeignGuest returns the sandbox of a guest that runs with an address from another IPAM plugin, unless it is the guest of p.
+func (w *world) findForeignGuest(p pod, addr netip.Addr) *sandbox {
+	hasAddr := func(i *iface) bool {
+		return i.isForeign && !i.isUnplugged && i.network == dockNetwork && slices.Contains(i.addrs, addr)
+	}
+	for _, n := range w.nodes {
+		for _, s := range n.sandboxes {
+			if s.hasGuest && !s.isStopped && !isSameGuest(s.pod, p) && slices.ContainsFunc(s.interfaces, hasAddr) {
+				return s
+			}
+		}
+	}
+	return nil
 }
 
 // listKept returns the addresses that are recorded for the interface of a sticky pod, an IPAMClaim or the VM.

@@ -180,6 +180,9 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, began time.
 				w.fail(duplicate, addr.String(), "%s has got %s, which %s has", s, at, victim.sandbox)
 			}
 		}
+		if victim := w.findForeignGuest(s.pod, addr); victim != nil && w.calm.harm == harmless {
+			w.fail(duplicate, addr.String(), "%s has got %s, which the guest of %s has", s, at, victim)
+		}
 		w.checkKeptAddress(u)
 		w.checkNotLeased(u)
 		if i.network == railNetwork {
