@@ -10,6 +10,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/internal/snapshot"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -19,6 +20,17 @@ func TestPoolRowHasTheStanding(t *testing.T) {
 	row, want := PoolRows(snapshot.Snapshot{Pools: []pool.Pool{p}}, Surroundings{})[0], snapshot.Standings([]pool.Pool{p})[p.Name]
 	if row.Status != want.Status || row.Message != want.Message || row.Message == "" || row.Available != "0" {
 		t.Errorf("row %+v, want %+v", row, want)
+	}
+}
+
+// The MAC address in a sticky record is not that of its owner.
+func TestAddressRowHasOnlyTheMACOfItsOwner(t *testing.T) {
+	const mac = "02:00:00:00:00:01"
+	for kind, want := range map[block.Type]string{block.Sticky: "", block.Foreign: mac} {
+		slot := block.Slot{State: block.Allocated, Type: kind, Handle: "h", Active: block.Owner{MAC: mac, Keeper: "statefulset/web"}}
+		if got := NewAddressRow(snapshot.Snapshot{}, snapshot.Block{}, netip.MustParseAddr("10.64.0.1"), slot).MAC; got != want {
+			t.Errorf("%s: got %q, want %q", kind, got, want)
+		}
 	}
 }
 
