@@ -94,7 +94,8 @@ func (a *agentAdd) WaitForEndingHolder(ctx context.Context, refusal error) (vaca
 }
 
 // readHolder reports whether the holder is a VM that is being deleted, or a pod that is being deleted, gone or finished, on a node
-// that can still stop it. It also returns the addresses that such a pod is known to have.
+// that can still stop it. It also returns the addresses that such a pod reports. A record alone does not show that the
+// pod had its address, because its probe may have failed.
 func (a *agentAdd) readHolder(ctx context.Context, h block.Hold) (addrs []netip.Addr, isEnding bool) {
 	o := h.By
 	if o.PodUID == "" || o.Node == "" {
@@ -105,7 +106,7 @@ func (a *agentAdd) readHolder(ctx context.Context, h block.Hold) (addrs []netip.
 	live := a.backend.cluster.live
 	pod, err := live.ReadPod(ctx, o.Namespace, o.Pod)
 	isEnding = err == nil && (!pod.Is(o.PodUID) || pod.Deleting || pod.Terminal) && live.ReadNode(ctx, o.Node) == owner.Present
-	return append(listReportedAddrs(pod, o.PodUID), h.Addr), isEnding
+	return listReportedAddrs(pod, o.PodUID), isEnding
 }
 
 // listReportedAddrs returns the addresses that a pod reports, or none if it has another UID.

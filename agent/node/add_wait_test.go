@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -140,9 +141,6 @@ func TestAddWaitsForAnEndingHolder(t *testing.T) {
 				}
 				m.sendHoldersDel()
 				m.wantMoved(result, 4*time.Second)
-				if !m.order.IsBrief {
-					t.Errorf("the probe is a full one: %+v", m.order)
-				}
 			})
 		})
 	}
@@ -309,12 +307,14 @@ func TestWaitingAddsShareTheirReads(t *testing.T) {
 	})
 }
 
-// The ADD waits for one address. Its other one is probed briefly only if the holder is known to have had it too.
-func TestProbeOfAnAddressThatWasNotAwaited(t *testing.T) {
-	for reported, isBrief := range map[string]bool{"10.0.0.6": true, "10.0.0.7": false} {
+// The ADD waits for one of its two addresses. They are probed briefly only if the holder reports both.
+func TestProbeAfterAWait(t *testing.T) {
+	for reported, isBrief := range map[string]bool{"10.0.0.5 10.0.0.6": true, "10.0.0.5 10.0.0.7": false, "10.0.0.6": false} {
 		onMove(t, func(m *move) {
 			m.next.Annotations[annotation.AddrsKey] += ",10.0.0.6"
-			m.old.Status.PodIPs = []corev1.PodIP{{IP: reported}}
+			for ip := range strings.FieldsSeq(reported) {
+				m.old.Status.PodIPs = append(m.old.Status.PodIPs, corev1.PodIP{IP: ip})
+			}
 			m.bookStatic()
 			result := m.beginAdd()
 			m.api.set(podPath(m.old.Name), nil)
