@@ -206,7 +206,7 @@ func TestAssignExhaustionExplains(t *testing.T) {
 		t.Errorf("report (-want +got):\n%s", d)
 	}
 	for _, s := range []string{
-		"node-a", "pool v4 is full: 4 of 5", "10.0.0.0/29", "1 cooling", "3 reserved", "pool zone-b", "spec.nodeSelector", "pool by-name",
+		"node-a", "pool v4 is full: 4 of 5", "10.0.0.0/29", "1 cooling", "3 excluded", "pool zone-b", "spec.nodeSelector", "pool by-name",
 		"Manual", "2026-12-01T10:05:00Z", "ipCooldownSeconds", "add a pool",
 	} {
 		if !strings.Contains(err.Error(), s) {

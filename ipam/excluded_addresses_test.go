@@ -112,7 +112,7 @@ func TestExcludedIsExplained(t *testing.T) {
 		"ADD":    func() error { _, err := w.attach(w.c, r); return err }(),
 		"STATUS": w.c.Ready(t.Context(), r.AutoAssignRequest),
 	} {
-		if !errors.Is(err, ErrExhausted) || !strings.Contains(err.Error(), "1 reserved, 3 excluded") {
+		if !errors.Is(err, ErrExhausted) || !strings.Contains(err.Error(), "1 excluded, 3 skipped") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

@@ -23,7 +23,7 @@ func TestARefusalBeginsWithItsCause(t *testing.T) {
 		{"a full pool", func(w *world, _ *AttachRequest) {
 			w.reserve("one", "10.0.0.0/32")
 			take(w, 7)
-		}, "pool tiny is full: 7 of 7 IPs are in use (10.0.0.0/29, 1 reserved)", "show addresses --pool tiny"},
+		}, "pool tiny is full: 7 of 7 IPs are in use (10.0.0.0/29, 1 excluded)", "show addresses --pool tiny"},
 		{"a cooldown", func(w *world, _ *AttachRequest) {
 			w.config(func(c *datastore.Config) { c.IPCooldown = time.Minute })
 			take(w, 5)

@@ -76,7 +76,7 @@ func (c *Client) RecordOtherMachines(ctx context.Context, r OtherMachineReport) 
 		return (s.IsForeign() && s.Active.MAC == proxy) || (isOfReport && s.Holds(r.Attachment))
 	})
 	return errors.Join(fmt.Errorf("%w, or one machine with many addresses: %s answers for all of %v; turn the proxy off "+
-		"for this subnet, or reserve that machine's addresses", ErrProxyARP, proxy, answered), err)
+		"for this subnet, or exclude that machine's addresses with an IPReservation", ErrProxyARP, proxy, answered), err)
 }
 
 // listBlocksOfReport returns the blocks of the node, and the others that have another machine of r. A block from which the

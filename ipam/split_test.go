@@ -239,7 +239,7 @@ func TestSplitOfAFullPool(t *testing.T) {
 	_, err := w.c.SplitPool(t.Context(), half)
 	at, _ := w.c.AssignmentAttributes(t.Context(), gatewayOf("10.0.0.9"))
 	says := "10.0.0.9, which is the gateway of part v4-1, is in use by pod " + at.Active.PodName() +
-		" on node node-a, and no other address there is free: reserve that one (IPReservation), delete the pod, then split again"
+		" on node node-a, and no other address there is free: exclude that one (IPReservation), delete the pod, then split again"
 	if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), says) {
 		t.Fatalf("%v; want %q in it", err, says)
 	}

@@ -54,7 +54,7 @@ const (
 	opKeepers   = "watch the keepers of sticky addresses" // while this fails, they keep their addresses
 	opClaims    = "write the status of an IPAMClaim"
 	opVMs       = "watch VMs" // while this fails, all VMs keep their addresses
-	opReserve   = "reserve the addresses of nodes and Services"
+	opReserve   = "exclude the addresses of nodes and Services"
 	opEndpoints = "clean up TunnelEndpoints"
 	opNodes     = "write the status of a Node"
 	opPolicies  = "check that NetworkPolicies are enforced"

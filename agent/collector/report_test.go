@@ -144,7 +144,7 @@ func TestClusterAddressesAreTold(t *testing.T) {
 		d.sees(time.Second, p)
 		d.sees(time.Second, p)
 		d.want("0s a has 1 in use", "1s a has 1 in use",
-			"1s Warning OverlapsCluster of a: the pool can allocate 10.0.0.2 of node b; the collector has not reserved them yet: if that lasts, read its log")
+			"1s Warning OverlapsCluster of a: the pool can allocate 10.0.0.2 of node b; the collector has not excluded them yet: if that lasts, read its log")
 	})
 }
 

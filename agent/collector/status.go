@@ -133,5 +133,5 @@ func overlapsClusterCondition(p gc.PoolUse, occupied []pool.Occupied, nodeNetwor
 		who = append(who[:maxNamedOverlaps], "others")
 	}
 	return newCondition(p.Pool, v1alpha1.ConditionOverlapsCluster, true, reasonCluster,
-		"the pool can allocate "+strings.Join(who, ", ")+"; the collector has not reserved them yet: if that lasts, read its log")
+		"the pool can allocate "+strings.Join(who, ", ")+"; the collector has not excluded them yet: if that lasts, read its log")
 }

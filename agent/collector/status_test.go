@@ -83,9 +83,9 @@ func TestOverlapsCluster(t *testing.T) {
 		"nothing is known": {"10.0.0.0/8", nil, ""},
 		"elsewhere":        {"10.64.0.0/16", append(nodes, services), "False NoOverlap the pool cannot allocate the IP of a node or a Service"},
 		"many nodes": {"10.0.0.0/24", nodes, "True ClusterAddresses the pool can allocate 10.0.0.0 of node 0, 10.0.0.1 of node 1, 10.0.0.2 of node 2, 10.0.0.3 of node 3, " +
-			"10.0.0.4 of node 4, others; the collector has not reserved them yet: if that lasts, read its log"},
+			"10.0.0.4 of node 4, others; the collector has not excluded them yet: if that lasts, read its log"},
 		"Services": {"10.96.8.0/24", append(nodes, services), "True ClusterAddresses the pool can allocate 10.96.0.0/16 of the Services; " +
-			"the collector has not reserved them yet: if that lasts, read its log"},
+			"the collector has not excluded them yet: if that lasts, read its log"},
 	} {
 		got := ""
 		for _, c := range statusOf(use("a", tt.cidr, 0, 0), gc.Snapshot{}, tt.occupied).Conditions {

@@ -120,7 +120,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 			case isInUse && !isNew:
 				answeredBy = otherMachine.MAC
 				return reply, tryAgainError(otherMachine.String(),
-					`the address stays reserved for this pod or VM; stop its earlier pod if that still runs, remove the address from `+
+					`the address stays with this pod or VM; stop its earlier pod if that still runs, remove the address from `+
 						`that machine, or give the address up with "`+problem.OwnCommand("release --force %s", addr.String()).For(program)+`"; `+proxyAdvice)
 			case isInUse:
 				next.Found = append(next.Found, otherMachine)

@@ -57,7 +57,7 @@ func Explain(r owner.Reason, a netip.Addr, s block.Slot, grace string, collector
 	kind := owner.KindOf(s.Type)
 	text := reasonTexts[r]
 	if r == owner.Expires {
-		text += fmt.Sprintf(`; unless the IP is reserved, "%s check" prints an IPReservation`, program)
+		text += fmt.Sprintf(`; unless the IP is excluded, "%s check" prints an IPReservation`, program)
 	}
 	if kind.Explain != nil {
 		text = cmp.Or(kind.Explain(r, s, program), text)

@@ -227,8 +227,8 @@ var kinds = map[Code]advice{
 	HostAddressInPool: {
 		severity: SeverityProblem,
 		why:      "a container can get the address of another machine or of a Service, and then neither is reached reliably",
-		action:   problem.Plain("the collector reserves the addresses of Nodes and ServiceCIDRs: check that it runs, and read its log. Reserve others with an IPReservation"),
-		embedded: problem.Textf(`reserve these addresses: "%s" with an IPReservation that lists them`, problem.OwnCommand("apply -f")),
+		action:   problem.Plain("the collector excludes the addresses of Nodes and ServiceCIDRs: check that it runs, and read its log. Exclude others with an IPReservation"),
+		embedded: problem.Textf(`exclude these addresses: "%s" with an IPReservation that lists them`, problem.OwnCommand("apply -f")),
 	},
 	OccupiedAddress: {
 		severity: SeverityProblem,
@@ -283,7 +283,7 @@ var kinds = map[Code]advice{
 	},
 	ReservationInvalid: {
 		severity: SeverityProblem,
-		why:      "the IP addresses that it should reserve may be allocated",
+		why:      "the IP addresses that it lists may be allocated",
 		action:   problem.Plain("apply a corrected reservation"),
 		lasting:  true,
 	},
@@ -315,7 +315,7 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "the next pod can get the same IP address",
 		action:   problem.Plain("make sure that the agent of the pod's node runs, and check again in a minute: only that agent records the IP again, and only if the pod has it from Allod. If the problem remains, delete the pod, so that it gets a recorded IP"),
-		embedded: problem.Textf(`apply the pool again with "%s", which records the address; if Allod did not allocate it, reserve it`, problem.OwnCommand("apply -f")),
+		embedded: problem.Textf(`apply the pool again with "%s", which records the address; if Allod did not allocate it, exclude it with an IPReservation`, problem.OwnCommand("apply -f")),
 	},
 	UsedByAnother: {
 		severity: SeverityProblem,

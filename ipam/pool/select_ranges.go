@@ -45,7 +45,7 @@ func (s *Selection) selectRanges(p Pool, names []string, r Request) (ranges []Ad
 		reasons = append(reasons[:mostReasons], fmt.Sprintf("%d more ranges do not fit", len(reasons)-mostReasons))
 	}
 	if len(unasked) > 0 && slices.Contains(names, "") {
-		reasons = append(reasons, fmt.Sprintf("these ranges serve only requests for %s/RANGE: %s", p.Name, listNames(unasked)))
+		reasons = append(reasons, fmt.Sprintf("these ranges serve only static IPs and requests for %s/RANGE: %s", p.Name, listNames(unasked)))
 	}
 	return nil, strings.Join(reasons, "; ")
 }

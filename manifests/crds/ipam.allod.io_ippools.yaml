@@ -224,7 +224,7 @@ spec:
               gateway:
                 description: |-
                   Gateway is an IP address in the pool, or "first" or "second" for the first or second IP of each block. Allod
-                  reserves that IP. A pool for Allod's default pod network needs a gateway.
+                  excludes that IP. A pool for Allod's default pod network needs a gateway.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:

@@ -70,7 +70,7 @@ spec:
                     out, or choose another name than "default"
                   rule: self != 'default'
               hosts:
-                description: Hosts give static IPs to the interfaces of VMs and pods
+                description: Hosts reserve IPs for the interfaces of VMs and pods
                   by their MAC addresses. They need Kubernetes.
                 items:
                   description: MACReservation reserves IP addresses for the interface

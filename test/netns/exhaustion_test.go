@@ -58,7 +58,7 @@ apiVersion: ipam.allod.io/v1alpha1
 kind: IPReservation
 metadata: {name: printers}
 spec: {reservedCIDRs: ["10.99.0.2/31"]}
-`, fill: 2, words: []string{"small-v4", "2 reserved"},
+`, fill: 2, words: []string{"small-v4", "2 excluded"},
 		}),
 		Entry("case E2: some are cooling", shortage{
 			manifest: smallPools + ipamConfig + "ipCooldownSeconds: 1200}", fill: 4, release: 3,

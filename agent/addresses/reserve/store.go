@@ -50,7 +50,7 @@ func BeforeActivation(s datastore.Store, occupied Source) datastore.Store {
 	s.PoolStatus = func(ctx context.Context, e datastore.Entry[string, pool.Pool]) (datastore.Entry[string, pool.Pool], error) {
 		if e.Value.Status.Allocatable && e.Value.Spec.AddressSpace == "" {
 			if err := reserveInPool(ctx, s, e.Value, occupied); err != nil {
-				return e, fmt.Errorf("reserve the addresses of nodes and Services: %w", err)
+				return e, fmt.Errorf("exclude the addresses of nodes and Services: %w", err)
 			}
 		}
 		return storeStatus(ctx, e)

@@ -229,7 +229,7 @@ func TestPools(t *testing.T) {
 			for _, name := range []string{"1", "2", "3", "4", "z-oldest", "a-younger"} {
 				w.serve(name)
 			}
-			w.expect("z-oldest", "", plan.PoolExhausted, "IP pool v4, 192.0.2.0/30: 0 reserved, the other 4 in use", "IP pool off: ", "add an IPPool")
+			w.expect("z-oldest", "", plan.PoolExhausted, "IP pool v4, 192.0.2.0/30: 0 excluded, the other 4 in use", "IP pool off: ", "add an IPPool")
 			w.remove("2")
 			w.settle()
 			w.wait(time.Minute - time.Second)

@@ -83,7 +83,7 @@ func TestWaitingServiceIsWoken(t *testing.T) {
 			w.elapse(time.Second)
 			w.pool("extra", extra+"/32")
 			w.elapse(time.Second)
-			w.expect("waiting", "", plan.PoolExhausted, "IP pool extra", "1 reserved")
+			w.expect("waiting", "", plan.PoolExhausted, "IP pool extra", "1 excluded")
 			w.must(reservations.Delete(w.t.Context(), e))
 			w.elapse(time.Second)
 			w.expect("waiting", extra, plan.Assigned)

@@ -71,7 +71,7 @@ func TestRanges(t *testing.T) {
 			w.settle()
 			w.expectPlain("blue", "10.9.0.3")
 			w.expectPlain("red", "10.9.0.2")
-			w.expect("late", "", plan.PoolExhausted, "IP pool lan, range blue: 0 reserved, the other 1 in use", "add addresses to spec.ranges")
+			w.expect("late", "", plan.PoolExhausted, "IP pool lan, range blue: 0 excluded, the other 1 in use", "add addresses to spec.ranges")
 			w.expect("typo", "", plan.NoPool, `no range "bleu"`)
 			w.expect("whole", "", plan.NoPool, "lan/RANGE: blue, red")
 		},

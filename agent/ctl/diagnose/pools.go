@@ -224,7 +224,7 @@ func (f HealthFacts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 		Next:  view.AdviseGrowth(len(u.Ranges)) + ", or see who uses it:", Command: showAddressesCommand(u.Name),
 	}
 	if poolstate.Usable(u.Usage).Sign() == 0 {
-		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
+		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are excluded.", u.Capacity, u.Name, u.CIDR)
 		found.Next, found.Command = "", problem.OwnCommand("show reservations")
 		s := f.snapshot.value.OfPool(u.Name)
 		of, _ := s.Pool(u.Name)

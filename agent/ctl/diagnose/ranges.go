@@ -44,7 +44,7 @@ func (f HealthFacts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[
 			found.Code = "RangeNearlyFull"
 			found.Cause = fmt.Sprintf("%s is %d%% full, with %s of %s IPs free.", name, percentUsed(r.Usage), r.Available, usable)
 		case usable.Sign() == 0:
-			found.Cause = name + " has only reserved IPs."
+			found.Cause = name + " has only excluded IPs."
 			found.Next, found.Command = "To see the reservations:", problem.OwnCommand("show reservations")
 		case r.Cooling.Sign() > 0:
 			found.Cause = fmt.Sprintf("%s is full (%s/%s in use, %s in cooldown).", name, r.Allocated, usable, r.Cooling)

@@ -102,7 +102,7 @@ func TestSourceAndNextStart(t *testing.T) {
 		want                        []string
 	}{
 		"automatic":       {kind: "pod", want: []string{"chosen automatically", `"source": "Automatic"`, "!" + replaced}},
-		"kept":            {kind: "vm", want: []string{"kept for this interface", `"source": "Kept"`, stays}},
+		"kept":            {kind: "vm", want: []string{"sticky, from an earlier start", `"source": "Kept"`, stays}},
 		"reserved":        {kind: "pod", reserved: "10.1.0.21", want: []string{"reserved for its MAC address", `"source": "Reserved"`, "!" + differs}},
 		"another family":  {kind: "vm", reserved: `"fd00::5"`, want: []string{"!" + differs, stays}},
 		"changed":         {kind: "vm", reserved: "10.1.0.6", want: []string{"takes effect at the next start", replaced, changes}},
@@ -215,7 +215,7 @@ func TestPlainRequestForALANPool(t *testing.T) {
 			"eth0 on network net: no annotation applies", `net1 on network lan: namespace annotation ipam.allod.io/ipv4pools: ["lan"]`, "!" + skipped,
 		}},
 		"a pod without the network": {"pod", "", ofPool, false, []string{"eth0 on network net: no annotation applies", skipped, "!will fail"}},
-		"a VM without the network":  {"vm", "", ofPool, false, []string{skipped, "kept for this interface", "!will fail"}},
+		"a VM without the network":  {"vm", "", ofPool, false, []string{skipped, "sticky, from an earlier start", "!will fail"}},
 		"a VM with the network":     {"vm", "", ofPool, true, []string{"!" + skipped, "!will fail"}},
 		"a VM's own request":        {"vm", ofPool, "", false, []string{"next start will fail", "no network of the pod on that LAN"}},
 	} {

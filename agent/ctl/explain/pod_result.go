@@ -245,7 +245,7 @@ func (k podCase) explainBroadcast(at snapshot.Place) []Finding {
 	}
 	return []Finding{{
 		What:   fmt.Sprintf("%s is the broadcast address of %s (%s), so other pods in that range cannot reach it", at.Addr, name, subnet),
-		Action: fmt.Sprintf("Reserve %s/32 with an IPReservation, remove any annotation that asks for it, and create the pod again.", at.Addr),
+		Action: fmt.Sprintf("Exclude %s/32 with an IPReservation, remove any annotation that asks for it, and create the pod again.", at.Addr),
 	}}
 }
 

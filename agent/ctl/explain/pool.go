@@ -390,7 +390,7 @@ func (e *PoolExplanation) writeTo(p page) {
 	row := e.Pool
 	fmt.Fprintln(p.w)
 	p.writeField("Pool", e.Name+", "+row.CIDR+output.InSpace(row.AddressSpace))
-	p.writeField("IPs", fmt.Sprintf("%s in use, %s free, %s cooling down, %s reserved", row.Allocated, row.Available, row.Cooling, row.Reserved))
+	p.writeField("IPs", fmt.Sprintf("%s in use, %s free, %s cooling down, %s excluded", row.Allocated, row.Available, row.Cooling, row.Reserved))
 	for _, r := range row.Ranges {
 		p.writeField("Range", r.Describe(), describeUsers(r.AllowedUses, r.AssignmentMode), r.DescribeSelectors())
 	}

@@ -43,7 +43,7 @@ func describeSource(source choice.Source, r podrequest.Request) string {
 	case choice.Reserved:
 		return "reserved for its MAC address " + r.MAC
 	case choice.Kept:
-		return "kept for this interface"
+		return "sticky, from an earlier start"
 	case choice.Spare:
 		return "left over from another interface of the same owner"
 	case choice.Automatic:

@@ -62,7 +62,7 @@ func TestTenantOnThePodNetwork(t *testing.T) {
 			},
 			[]string{"the VM was deleted", "if a collector runs, which is unknown", "!Services"},
 		},
-		"its stopped VM": {"vm/app", func(s lanStage) { s.putOwner("vm", "", false) }, []string{"shop/app, stopped", "restart: yes", "kept for this interface"}},
+		"its stopped VM": {"vm/app", func(s lanStage) { s.putOwner("vm", "", false) }, []string{"shop/app, stopped", "restart: yes", "sticky, from an earlier start"}},
 		"another's VM":   {"vm/db", func(s lanStage) { s.PutVM(); s.LimitToTenant("other") }, []string{"shop/db, unknown", "10.64.99.2", "!traffic", "!does not exist", "!deleted"}},
 	} {
 		t.Run(name, func(t *testing.T) {

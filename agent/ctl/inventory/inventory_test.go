@@ -120,7 +120,7 @@ func TestInterfacesAndSources(t *testing.T) {
 	got, inv := describeAddresses(t, s)
 	expect(t, got, map[string]string{
 		"1": "01 lan reserved", "2": "02 lan reserved", "3": "03 net1 reserved",
-		"104": "04 lan ", "105": "05 lan static", "106": " lan static", "107": "07 lan automatic",
+		"104": "04 lan ", "105": "05 lan static", "106": " lan static", "107": "07 lan sticky",
 		"108": "08 net1 static", "109": " net1 automatic", "110": "  ", "111": "  sticky",
 	})
 	if inv.Unknown != "" {

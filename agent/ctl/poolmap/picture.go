@@ -31,7 +31,7 @@ var (
 	glyphFull         = glyph{"█", "full", output.Red}
 	glyphInUse        = glyph{"█", "in use", output.Green}
 	glyphCooling      = glyph{"~", "cooling down", output.Yellow}
-	glyphReserved     = glyph{"x", "reserved", output.Faint}
+	glyphReserved     = glyph{"x", "excluded", output.Faint}
 	glyphOutside      = glyph{"-", "outside the ranges", output.Faint}
 	glyphOtherMachine = glyph{"!", "another machine", output.Red}
 

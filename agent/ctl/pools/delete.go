@@ -279,7 +279,7 @@ func (c ClusterEditor) deletePool(ctx context.Context, before snapshot.Snapshot,
 	if canHandOver(rename) {
 		p.Say("pool %s takes over the IPs of pool %s. A network or an annotation that names only %[2]s must now name %[1]s.", heir.Name, name)
 		if checked.Spec.Gateway.Addr.IsValid() && heir.Spec.Gateway != checked.Spec.Gateway {
-			p.Say("warning: running pods keep the old gateway %s, which a new pod can now get; reserve it until they have restarted", checked.Spec.Gateway.Addr)
+			p.Say("warning: running pods keep the old gateway %s, which a new pod can now get; exclude it with an IPReservation until they have restarted", checked.Spec.Gateway.Addr)
 		}
 		empty = c.handOverMarkedPool
 	} else if err := c.releaseReported(ctx, before, checked); err != nil {

@@ -83,7 +83,7 @@ func warnOfOtherSpaces(done []Applied, pools []pool.Pool, reservations []pool.Re
 				setting = "with spec.addressSpace: " + p.Spec.AddressSpace
 			}
 			a.Risks = append(a.Risks, fmt.Sprintf("does not apply to pool %s (%v), which is in another address space. "+
-				"To reserve the addresses there, create a reservation %s", p.Name, p.Spec.CIDR, setting))
+				"To cover the addresses there, create a reservation %s", p.Name, p.Spec.CIDR, setting))
 		}
 	}
 }

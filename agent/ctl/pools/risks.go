@@ -117,8 +117,8 @@ func describeOverlap(p pool.Pool, occupied []pool.Occupied, result string) strin
 	if len(collisions) == 0 || result == Unchanged {
 		return ""
 	}
-	return fmt.Sprintf("overlaps the cluster's own addresses: it contains %s. Allod reserves the IPs of nodes and Services, "+
-		"but not those of other machines in the subnet. Use another CIDR, or reserve their IPs with an IPReservation", collisions[0])
+	return fmt.Sprintf("overlaps the cluster's own addresses: it contains %s. Allod excludes the IPs of nodes and Services, "+
+		"but not those of other machines in the subnet. Use another CIDR, or exclude their IPs with an IPReservation", collisions[0])
 }
 
 // warnOfOtherHolders warns about the IPs of the applied MAC reservations that others hold.

@@ -47,7 +47,7 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object) (App
 			return a, err
 		}
 		if r.IsRangeCopy() {
-			a.Warning = "is named like the copy of a pool's ranges, so Allod may ignore and delete it. To reserve these IPs, use another name"
+			a.Warning = "is named like the copy of a pool's ranges, so Allod may ignore and delete it. To exclude these IPs, use another name"
 		}
 		a.Result, err = createOrUpdate(ctx, s.Reservations, r.Name, func(old pool.Reservation, exists bool) (pool.Reservation, error) {
 			if !exists {

@@ -113,7 +113,7 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 	addUsageColumns(c, o.format, func(r row) view.Usage { return r.Usage })
 	header := "POOL CIDR STATUS TOTAL IN_USE COOLING RESERVED FREE TUNNEL NAT"
 	if o.format.isForPeople() { // USABLE is the number that map, explain and kubectl show.
-		header = "POOL CIDR STATUS USABLE IN_USE COOLING FREE RESERVED TUNNEL NAT NETWORK"
+		header = "POOL CIDR STATUS USABLE IN_USE COOLING FREE EXCLUDED TUNNEL NAT NETWORK"
 	}
 	if o.format != formatTable {
 		header += " BLOCKSIZE BLOCKS GATEWAY USES MODE NODE_SELECTOR NAMESPACE_SELECTOR"
@@ -163,7 +163,7 @@ func (o *showOptions) rangeGrid(pools []view.PoolRow) output.Grid {
 		"SELECTORS": row.DescribeSelectors,
 	}
 	addUsageColumns(c, o.format, func(r row) view.Usage { return r.Usage })
-	header := "RANGE ADDRESSES STATUS USABLE IN_USE COOLING FREE RESERVED"
+	header := "RANGE ADDRESSES STATUS USABLE IN_USE COOLING FREE EXCLUDED"
 	if o.format == formatWide {
 		header += " USES MODE SELECTORS"
 	}
@@ -179,6 +179,7 @@ func addUsageColumns[R any](c columns[R], f format, usageOf func(R) view.Usage) 
 	c["IN_USE"] = func(r R) string { return usageOf(r).Allocated }
 	c["COOLING"] = func(r R) string { return usageOf(r).Cooling }
 	c["RESERVED"] = func(r R) string { return formatCount(f, usageOf(r).Reserved) }
+	c["EXCLUDED"] = c["RESERVED"] // Tables with TOTAL have the name of the JSON field.
 	c["FREE"] = func(r R) string { return formatCount(f, usageOf(r).Available) }
 }
 

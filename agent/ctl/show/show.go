@@ -111,9 +111,10 @@ In "show reservations", the HOLDER of a machine is the owner of its IP, or else 
 its MAC address. STATE is running, starting, stopped, deleted or unknown. It is absent without
 a holder, as for a machine that has not moved yet. REMARK says how the cluster differs.
 
-USABLE is the sum of IN USE, COOLING and FREE. TOTAL, for blocks and in CSV, also counts
-RESERVED, which includes the pool's network and broadcast address. The STATUS of a pool says
-whether it assigns addresses:
+USABLE is the sum of IN USE, COOLING and FREE. EXCLUDED counts the unused IPs that Allod does
+not assign automatically, such as the gateway and those of MAC reservations. Blocks and CSV
+call them RESERVED, and count them in TOTAL. The STATUS of a pool says whether it assigns
+addresses:
 
 ` + statusHelp() + `
 
@@ -121,11 +122,11 @@ whether it assigns addresses:
 avoid it while they can use another pool. After you have removed network lan, apply the pool
 again to remove the name.
 
-Addresses outside the ranges of a pool count as RESERVED, and so do the unused ones of a pool
+Addresses outside the ranges of a pool count as EXCLUDED, and so do the unused ones of a pool
 that is not active. The column ADDRESS SPACE appears if a row is not in the default space; for
 NetBox it is the VRF.
 
-A reserved address is IN USE if it was assigned before the reservation, or as a static address.
+An excluded IP is IN USE if it was assigned before its IPReservation, or as a static IP.
 The OWNER of an address that Services share is "group NAMESPACE/KEY", followed by their names.
 
 "show tunnels" prints what each agent has published, and the results of the agents' probes.

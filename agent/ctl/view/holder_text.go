@@ -126,6 +126,10 @@ func (r HolderRow) name() string { return r.Address + output.InSpace(r.AddressSp
 
 // describeState returns the words that follow "ADDRESS is".
 func (r HolderRow) describeState() string {
+	state := r.State
+	if state == snapshot.StateReserved && len(r.Hosts) == 0 {
+		state = "excluded"
+	}
 	switch {
 	case r.ClusterIPOf != "":
 		return "the ClusterIP of Service " + r.ClusterIPOf
@@ -140,15 +144,15 @@ func (r HolderRow) describeState() string {
 	case r.State == snapshot.StateUnmanaged:
 		return "not managed by Allod"
 	case r.NodeIPOf != "" && r.State == snapshot.StateReserved:
-		return "reserved, and node " + r.NodeIPOf + " has it"
+		return "excluded, and node " + r.NodeIPOf + " has it"
 	case r.NodeIPOf != "":
-		return "recorded as " + r.State + ", but node " + r.NodeIPOf + " uses it"
+		return "recorded as " + state + ", but node " + r.NodeIPOf + " uses it"
 	case len(r.ExternalIPOf) > 0:
 		return "an external IP of Service " + plaintext.FirstFew(r.ExternalIPOf)
 	case len(r.UsedBy) > 0:
-		return "recorded as " + r.State + ", but a pod uses it"
+		return "recorded as " + state + ", but a pod uses it"
 	}
-	return r.State
+	return state
 }
 
 func (r HolderRow) describeOwner() string {

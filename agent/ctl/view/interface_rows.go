@@ -63,10 +63,7 @@ func (r AddressRow) SourceName() string {
 	case choice.Automatic:
 		return "automatic"
 	case choice.Guest, choice.Kept, choice.Spare:
-		if r.VM == "" {
-			return "sticky"
-		}
-		return "automatic" // Every VM keeps its IPs, so "kept" would not tell where this one came from.
+		return "sticky"
 	}
 	return ""
 }

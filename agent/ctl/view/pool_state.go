@@ -72,7 +72,7 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, unassignable 
 		overlap = tunnel.Refusal(p, occupied)
 	}
 	if collisions := p.Collisions(unassignable, occupied); overlap == "" && len(collisions) > 0 {
-		overlap = fmt.Sprintf("it contains %s, which is not reserved yet", collisions[0])
+		overlap = fmt.Sprintf("it contains %s, which is not excluded yet", collisions[0])
 	}
 	isFull := u.Available.Sign() == 0
 	state = poolstate.WithEdit(poolstate.Of(standing.Status, isFull, overlap != ""), p.Edit)
@@ -122,7 +122,7 @@ func (r PoolRow) Advice(program problem.Program) string {
 		return ""
 	case poolstate.Full:
 		if r.Capacity == r.Reserved {
-			return fmt.Sprintf("All IPs of pool %s are reserved.\nFor details, run: %s explain pool %[1]s", r.Name, program)
+			return fmt.Sprintf("All IPs of pool %s are excluded.\nFor details, run: %s explain pool %[1]s", r.Name, program)
 		}
 		return fmt.Sprintf("Pool %s is full: %s.\n%s, or see who uses it: %s show addresses --pool %[1]s", r.Name, r.StateDetails, AdviseGrowth(len(r.Ranges)), program)
 	case poolstate.OverlapsCluster:

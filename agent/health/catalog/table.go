@@ -82,7 +82,7 @@ var causes = []Cause{
 	{"PoolSelectsNoNode", All, Warning, 0, "A pool's nodeSelector matches no node.", "Correct the selector, or label the nodes:"},
 	{"PoolFull", All, Warning, NewPods, "A pool has no free IP.", "Add addresses to the pool, or see who uses it:"},
 	{"PoolNearlyFull", All, Warning, 0, "A pool is at least 90% full.", "Add a pool, or see who uses it:"},
-	{"PoolReserved", All, Warning, NewPods, "All IPs of a pool are reserved.", "To see the reservations:"},
+	{"PoolReserved", All, Warning, NewPods, "All IPs of a pool are excluded.", "To see the reservations:"},
 	{"RangeFull", All, Warning, NewPods, "A range has no free IP.", "Add addresses to the range, or see who uses it:"},
 	{"RangeNearlyFull", All, Warning, 0, "A range is at least 90% full.", "Add addresses to the range, or see who uses it:"},
 	{
@@ -100,7 +100,7 @@ var causes = []Cause{
 	},
 	{
 		"PoolOverlapsNodes", PodNetwork, Warning, 0, "A pool contains the IP of a node.",
-		"Replace the pool by one with another CIDR, or reserve the machines' IPs with an IPReservation.",
+		"Replace the pool by one with another CIDR, or exclude the machines' IPs with an IPReservation.",
 	},
 
 	// The pod network
@@ -222,14 +222,14 @@ var causes = []Cause{
 		"Correct the annotation. If it comes from a template, correct that and delete the pod, because a StatefulSet does not replace a pod that has not started.",
 	},
 	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "Correct the IP or the pool that the pod or its network asks for. If that is right, correct the pool."},
-	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Ask for another IP, and delete the waiting pod. To list the pools and their ranges:"},
+	{"AddressNotAllowed", All, Failed, 0, "A static IP is in no pool, or not allowed, such as the gateway or an IP that is reserved for another MAC address.", "Ask for another IP, and delete the waiting pod. To list the pools and their ranges:"},
 	{"AddressCooling", All, Warning, 0, "A static IP was just released, and is still in cooldown.", "The pod starts by itself when the cooldown ends, at the time in the error."},
 	{
 		"AddressInUse", All, Failed, 0, "A static IP has another owner.",
 		"Ask for another IP, and delete the waiting pod. Or take the IP from its owner (docs/static-ips.md#give-an-ip-to-another-workload). To see the owner:",
 	},
 	{
-		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
+		"AddressKept", All, Failed, 0, "A static IP is retained for an absent pod or a stopped VM.",
 		"If its owner no longer needs the IP, release it. Unless forced, a release is refused while that pod or VM exists:",
 	},
 	{

@@ -106,7 +106,7 @@ func (w *world) reviewNetwork(plan *migrations.Plan, n *network) {
 	case n.sliced && len(n.slices) == 0:
 		plan.Refuse(n.String(), "it has node_slice_size, and no NodeSlicePool gives a slice to a node", "start the node slice controller of whereabouts, or remove node_slice_size")
 	case n.sliced:
-		plan.Note("%s: Allod does not keep a node to its slice; slices without a node stay reserved until --finish", n)
+		plan.Note("%s: Allod does not keep a node to its slice; slices without a node stay excluded until --finish", n)
 	}
 }
 

@@ -31,7 +31,7 @@ func (e *ReservedError) Error() string {
 		names = append(names[:most], "and more")
 	}
 	if len(names) > 0 {
-		causes = append(causes, "IPs are reserved by IPReservation "+strings.Join(names, ", "))
+		causes = append(causes, "IPs are excluded by IPReservation "+strings.Join(names, ", "))
 	}
 	return strings.Join(slices.Compact(causes), "; ")
 }

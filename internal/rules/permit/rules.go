@@ -249,7 +249,7 @@ func checkInRanges(r Request, p pool.Pool, addr netip.Addr) string {
 
 func checkReserved(r Request, p pool.Pool, addr netip.Addr) string {
 	if pool.NewUnassignable(p, r.Reservations).Contains(addr) {
-		return "it is reserved"
+		return "it is excluded"
 	}
 	return ""
 }

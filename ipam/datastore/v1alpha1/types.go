@@ -104,7 +104,7 @@ type IPPoolSpec struct {
 	// +optional
 	BlockSize int `json:"blockSize,omitempty"`
 	// Gateway is an IP address in the pool, or "first" or "second" for the first or second IP of each block. Allod
-	// reserves that IP. A pool for Allod's default pod network needs a gateway.
+	// excludes that IP. A pool for Allod's default pod network needs a gateway.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
@@ -335,7 +335,7 @@ type IPReservationSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')`,messageExpression=`'"' + self + '" is no name; use at most 63 lower-case letters, digits and inner hyphens'`
 	// +kubebuilder:validation:XValidation:rule=`self != 'default'`,message=`the default address space has no name; leave the field out, or choose another name than "default"`
 	AddressSpace string `json:"addressSpace,omitempty"`
-	// Hosts give static IPs to the interfaces of VMs and pods by their MAC addresses. They need Kubernetes.
+	// Hosts reserve IPs for the interfaces of VMs and pods by their MAC addresses. They need Kubernetes.
 	//
 	// +optional
 	// +listType=atomic

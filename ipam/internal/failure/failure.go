@@ -21,7 +21,7 @@ var (
 	ErrAddressInUse   = errors.New(addressIs + "in use")
 	ErrAddressCooling = errors.New(addressIs + "cooling down")
 	ErrNotInPool      = errors.New("address is not in an IP pool")
-	ErrReserved       = errors.New(addressIs + "reserved")
+	ErrReserved       = errors.New(addressIs + "excluded")
 	ErrInvalid        = errors.New("invalid request")
 	ErrCannotStay     = errors.New("a sticky address could not follow the pod to another node")
 	ErrCannotMove     = errors.New("the sticky address cannot follow the pod")

@@ -54,13 +54,13 @@ func (s *poolSplit) replaceUsedGateways(ctx context.Context, parts []pool.Pool) 
 func (c Admin) adviseFreeing(holder block.Slot) problem.Text {
 	switch {
 	case holder.IsSticky():
-		return problem.Textf(`reserve that one (IPReservation), stop its pod, release it with "%s", then split again`, problem.OwnCommand("release"))
+		return problem.Textf(`exclude that one (IPReservation), stop its pod, release it with "%s", then split again`, problem.OwnCommand("release"))
 	case holder.Type.Migrates(): // the address outlives the pod
-		return problem.Textf(`reserve that one (IPReservation), stop its VM, release it with "%s", then split again`, problem.OwnCommand("release --force"))
+		return problem.Textf(`exclude that one (IPReservation), stop its VM, release it with "%s", then split again`, problem.OwnCommand("release --force"))
 	case slices.Contains(c.NodeTypes, holder.Type): // a node keeps its tunnel address
-		return problem.Plain("reserve the address of a pod in the part (IPReservation), delete the pod, and name that address as the gateway")
+		return problem.Plain("exclude the address of a pod in the part (IPReservation), delete the pod, and name that address as the gateway")
 	}
-	return problem.Plain("reserve that one (IPReservation), delete the pod, then split again")
+	return problem.Plain("exclude that one (IPReservation), delete the pod, then split again")
 }
 
 // findFreeAddr returns a free address of a part that is not reserved, or the zero Addr. It takes the

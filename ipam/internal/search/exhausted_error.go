@@ -181,10 +181,10 @@ func (p PoolReport) describePart() string {
 func (p PoolReport) describeRange() string {
 	text := p.CIDR
 	if p.Reserved.Sign() > 0 {
-		text += ", " + p.Reserved.String() + " reserved"
+		text += ", " + p.Reserved.String() + " excluded"
 	}
 	if p.Barred.Sign() > 0 {
-		text += ", " + p.Barred.String() + " excluded as network or broadcast address, or as address of a router, of the node or of a running pod"
+		text += ", " + p.Barred.String() + " skipped as network or broadcast address, or as address of a router, of the node or of a running pod"
 	}
 	return text
 }

@@ -189,7 +189,7 @@ var _ = Describe("A cluster with tunnels:", func() {
 		}})
 		must(t, err)
 		Expect(add(t, pod, 1)[0].Addr.String()).To(Equal("10.65.0.3"))
-		o.run("", "split", "ippool/small", "--into", "2").ends(1, "vxlan-tunnel-addr-node-b", "reserve the address of a pod in the part")
+		o.run("", "split", "ippool/small", "--into", "2").ends(1, "vxlan-tunnel-addr-node-b", "exclude the address of a pod in the part")
 		o.apply(apiserver.Manifest(v1alpha1.KindReservation, "gateway", "reservedCIDRs: [10.65.0.3/32]")).ends(0)
 		del(t, pod)
 		o.run("", "split", "ippool/small", "--into", "2", "--gateway", "10.65.0.3").ends(0, "10.65.0.2/31   10.65.0.3")

@@ -40,7 +40,7 @@ var _ = Describe("The owners of addresses:", func() {
 
 		Expect(cluster.Operator.Apply(ctx, apiserver.Manifest("IPReservation", "printer", "reservedCIDRs: [10.64.255.8/32]"))).To(Succeed())
 		DeferCleanup(func(ctx SpecContext) { kubectl(ctx, "delete", "ipreservation", "printer") })
-		awaitText(ctx, "who-has 10.64.255.8", "reserved", "printer")
+		awaitText(ctx, "who-has 10.64.255.8", "excluded", "printer")
 
 		createService(ctx, "web", "")
 		clusterIP := kubectl(ctx, "get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")

@@ -53,7 +53,7 @@ var _ = It("ipam.probe replaces a new address that is in use, and keeps a retain
 	Expect(first.Delete(ctx)).To(Succeed())
 	must(machine.Run(ctx, "ip address add 10.142.0.3/28 dev eth0"))
 	second := successor()
-	Expect(second.TryAdd(ctx)).To(MatchError(containing("10.142.0.3", mac, "stays reserved")))
+	Expect(second.TryAdd(ctx)).To(MatchError(containing("10.142.0.3", mac, "stays with this pod")))
 	Expect(second.Del(ctx)).To(Succeed())
 	Expect(c.Server.Kubectl(ctx, "get", "ipamblocks.ipam.allod.io", "-o", "json")).To(MatchRegexp(`type=sticky .* mac=`+mac), "the next pod needs a full probe")
 	Expect(c.run(ctx, "who-has", "10.142.0.3", "-o", "json")).To(And(ContainSubstring("probed-0"), Not(ContainSubstring(`"mac": "`+mac))))

@@ -210,7 +210,7 @@ func (d *decision) exhaustedCondition(m *member, f pool.Family, full pools, skip
 		if len(p.Spec.Ranges) > 0 {
 			u, growth = tally.UsageIn(p.Spec.Ranges[0]), "add addresses to spec.ranges"
 		}
-		tried = append(tried, fmt.Sprintf("%s: %v reserved, the other %v in use or cooling down",
+		tried = append(tried, fmt.Sprintf("%s: %v excluded, the other %v in use or cooling down",
 			describePart(p), u.Reserved, new(big.Int).Sub(u.Capacity, u.Reserved)))
 		for i := range d.blocks {
 			b := &d.blocks[i].Value

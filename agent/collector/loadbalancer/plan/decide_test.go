@@ -110,7 +110,7 @@ func TestConditionAdvisesThePlugin(t *testing.T) {
 func TestFullPoolCountsItsReservedAddresses(t *testing.T) {
 	s := stateOf(service("a"), reserved("r", 0), pod(1), pod(2), pod(3))
 	conditionsWritten(&s)
-	if got := s.Services[0].Condition.Message; !strings.Contains(got, "1 reserved") {
+	if got := s.Services[0].Condition.Message; !strings.Contains(got, "1 excluded") {
 		t.Errorf("got %q", got)
 	}
 }
