@@ -359,7 +359,7 @@ conformance: root release-native cni-plugins etcd kube-apiserver kubectl kubelet
 	@PATH=$$PATH:/usr/sbin:/sbin exec $(BIN)/conformance/kubernetes -logs $(BIN)/conformance/kubernetes-logs -group $(call quote,$(GROUP)) -run $(call quote,$(value RUN))
 
 .PHONY: test-cilium
-test-cilium: root $(BED_TOOLS) cilium ## the README's first installation beside the real Cilium, without kube-proxy (root)
+test-cilium: root $(BED_TOOLS) cilium ## the pod tutorial beside the real Cilium, without kube-proxy (root)
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash busybox clang-19 ipset,busybox-static clang-19 ipset)
 	$(call kubelet-specs,cilium,Cilium)
 

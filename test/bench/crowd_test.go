@@ -82,7 +82,7 @@ func TestCrowd(t *testing.T) {
 	results.print(t.Output())
 }
 
-// lanRange is the README's range, which begins at .100, in a subnet of its own.
+// lanRange is the tutorial's range, which begins at .100, in a subnet of its own.
 type lanRange struct {
 	name        string
 	subnet      netip.Prefix

@@ -102,7 +102,6 @@ func TestReferenceHasAllAnnotations(t *testing.T) {
 	for file, key := range map[string]string{
 		"agent/kube/annotation/annotation.go": `Key += Prefix \+ "(\w+)"`,
 		"tunnel/underlay.go":                  `Annotation = v1alpha1.Group \+ "/([\w-]+)"`,
-		"tunnel/endpoint_resource.go":         `FollowsPathAnnotation = v1alpha1.Group \+ "/([\w-]+)"`,
 		"manifests/protect-blocks.yaml":       `annotations\[\?'ipam.allod.io/([\w-]+)'`,
 	} {
 		found := regexp.MustCompile(key).FindAllStringSubmatch(Read(t, root+file), -1)

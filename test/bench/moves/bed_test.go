@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/test/fixture/testbed"
 )
 
-// pools are the README's pool with a range for static IPs, and the same for IPv6.
+// pools are the tutorial's pool with a range for static IPs, and the same for IPv6.
 const pools = `
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool

@@ -29,7 +29,7 @@ var (
 
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(200 * time.Millisecond)
-	programs, remove, err := fixture.FindPrograms(ctx, "test-hosts", "ptp", "portmap")
+	programs, remove, err := fixture.FindPrograms(ctx, "test-hosts", "ptp")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	cluster = must(lab.Start(ctx, lab.Options{Programs: programs}))

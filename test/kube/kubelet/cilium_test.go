@@ -38,7 +38,7 @@ exec unshare --mount --cgroup --propagation slave sh -euc '
 	exec setpriv --bounding-set -sys_module cilium-agent --config-dir /var/lib/cilium/settings --k8s-kubeconfig-path /var/lib/cilium/kubeconfig' $cgroup
 `
 
-// ciliumValues are the README's demand, and leave out the parts that need further programs.
+// ciliumValues are the manual's demand, and leave out the parts that need further programs.
 const ciliumValues = "cni.exclusive=false,kubeProxyReplacement=true,hubble.enabled=false,envoy.enabled=false,l7Proxy=false," +
 	"healthChecking=false,endpointHealthChecking.enabled=false"
 
@@ -107,7 +107,7 @@ func (h kubeadmHost) followAdvice(ctx context.Context, code, workload string) {
 }
 
 // `make test-cilium` selects these specs by the first word of their name.
-var _ = Describe("Cilium is the pod network, without kube-proxy, and after the README's installation", Ordered, ContinueOnFailure, func() {
+var _ = Describe("Cilium is the pod network, without kube-proxy, and after the tutorial's installation", Ordered, ContinueOnFailure, func() {
 	var (
 		admin, worker kubeadmHost
 		router        *fixture.Netns
@@ -125,7 +125,7 @@ var _ = Describe("Cilium is the pod network, without kube-proxy, and after the R
 		admin, worker = newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker, "--skip-phases addon/kube-proxy")
 		installCilium(ctx, admin, worker)
-		router, ip = followReadme(ctx, admin, worker)
+		router, ip = beginLANTutorial(ctx, admin, worker)
 		admin.run(ctx, run+"client", "kubectl wait --for condition=Ready pod/client --timeout 5m")
 		expectServed(ctx)
 	})

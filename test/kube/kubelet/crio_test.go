@@ -63,8 +63,7 @@ var _ = Describe("CRI-O with Allod as the pod network", Ordered, ContinueOnFailu
 
 	It("keeps the network of older pods in a restart after Multus is installed", func(ctx SpecContext) {
 		installMultus(ctx, kubeadm.ThinMultus, c.admin, c.worker)
-		c.admin.saveFile(readme, lanSection)
-		c.admin.run(ctx, listCommands(readme, lanSection)[2:]...) // Allod is installed already.
+		c.admin.startTutorialPod(ctx)
 		c.admin.addStaticRange(ctx)
 		c.restartCRIO(ctx)
 		c.expectSound(ctx)
@@ -152,11 +151,11 @@ var _ = Describe("CRI-O with another CNI plugin", Ordered, func() {
 		c = newCRIOCluster(ctx, "crio-beside")
 		Expect(c.underlay.CarryPods(ctx, true)).To(Succeed()) // The other plugin has no tunnel.
 		installOtherNetwork(ctx, c.admin, c.worker)
-		c.router, _ = followReadme(ctx, c.admin, c.worker)
+		c.router, _ = beginLANTutorial(ctx, c.admin, c.worker)
 		c.admin.addStaticRange(ctx)
 	})
 
-	It("runs the README's example, whose pod keeps its network in a restart", func(ctx SpecContext) {
+	It("runs the tutorial's example, whose pod keeps its network in a restart", func(ctx SpecContext) {
 		c.restartCRIO(ctx)
 		c.expectSound(ctx)
 	})

@@ -21,7 +21,7 @@ import (
 
 const (
 	readme     = "../README.md"
-	lanSection = "Fixed IPs beside your CNI plugin"
+	lanSection = "A static IP beside your CNI plugin"
 
 	lanTutorial = "pod-lan.md"
 )
@@ -52,14 +52,22 @@ func installMultus(ctx SpecContext, manifest kubeadm.Multus, admin, worker kubea
 	Expect(kubeadm.AwaitMultus(ctx, admin.machine, worker.machine)).To(Succeed())
 }
 
-// followReadme runs the README's example on a new LAN. It returns the LAN's router and the pod's IP.
-func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, netip.Addr) {
+// beginLANTutorial runs the tutorial on a new LAN, until its pod runs. It returns the LAN's router and the pod's IP.
+func beginLANTutorial(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, netip.Addr) {
 	router := connectLAN(ctx, admin, worker)
 	takeRelease(ctx, admin, worker)
-	return router, findLANAddress(admin.follow(ctx, readme, lanSection))
+	admin.follow(ctx, lanTutorial, "1. Install Allod")
+	return router, admin.startTutorialPod(ctx)
 }
 
-// addStaticRange gives the README's pool the range from which the manual takes its static IPs.
+// startTutorialPod creates the tutorial's pool, network and StatefulSet. It returns the pod's IP.
+func (h kubeadmHost) startTutorialPod(ctx SpecContext) netip.Addr {
+	GinkgoHelper()
+	h.follow(ctx, lanTutorial, "2. Create the pool and the network")
+	return findLANAddress(h.follow(ctx, lanTutorial, "3. Start a pod"))
+}
+
+// addStaticRange gives the tutorial's pool the range from which the manual takes its static IPs.
 func (h kubeadmHost) addStaticRange(ctx SpecContext) {
 	GinkgoHelper()
 	h.write("/var/lib/release/ranges.yaml", manualExample("pools.md", "Use parts of a subnet"))
@@ -87,8 +95,7 @@ func (h kubeadmHost) expectResolvesServices(ctx SpecContext, pod string) {
 // followLANTutorial runs the tutorial from its second step to its last command.
 func (h kubeadmHost) followLANTutorial(ctx SpecContext, router *fixture.Netns) {
 	const page = lanTutorial
-	h.follow(ctx, page, "2. Create the pool and the network")
-	ip := findLANAddress(h.follow(ctx, page, "3. Start a pod"))
+	ip := h.startTutorialPod(ctx)
 	h.expectResolvesServices(ctx, "web-0")
 	ping := readCommands(page, "4. Reach the pod from the LAN")[0]
 	ping.Line = strings.Replace(ping.Line, findLANAddress(ping.Line).String(), ip.String(), 1)
@@ -102,19 +109,30 @@ func findLANAddress(text string) netip.Addr {
 	return netip.MustParseAddr(regexp.MustCompile(`192\.168\.10\.1\d\d`).FindString(text))
 }
 
-// deleteAndApplyAgain deletes the README's file, which must not take the grace period of its sticky IP. It returns the IP of the next pod.
+// deleteAndApplyAgain deletes the tutorial's files, which must not take the grace period of its sticky IP. It returns the IP of the next pod.
 func (h kubeadmHost) deleteAndApplyAgain(ctx SpecContext) netip.Addr {
 	GinkgoHelper()
-	h.run(ctx, "kubectl delete -f lan.yaml --wait=false", "kubectl wait --for delete pod/web-0 --timeout 5m")
+	h.run(ctx, "kubectl delete -f lan.yaml -f web.yaml --wait=false", "kubectl wait --for delete pod/web-0 --timeout 5m")
 	podEnded := time.Now()
 	h.run(ctx, "kubectl wait --for delete ippools.ipam.allod.io/lan --timeout 5m")
 	AddReportEntry("figures", fmt.Sprintf("the deleted pool ends %.0f s after its pod", time.Since(podEnded).Seconds()))
-	return findLANAddress(h.run(ctx, listCommands(readme, lanSection)[2:]...))
+	return h.startTutorialPod(ctx)
+}
+
+// followReadme runs the README's example, replaces its pod, and deletes everything again.
+func (h kubeadmHost) followReadme(ctx SpecContext, router *fixture.Netns) {
+	const web, ip = "deployment/web", "192.168.10.53"
+	h.follow(ctx, readme, lanSection)
+	h.expectLANIP(ctx, router, web, ip)
+	h.run(ctx, "kubectl delete pods -l app=web")
+	h.expectLANIP(ctx, router, web, ip)
+	Expect(h.run(ctx, "kubectl allod status --wait", "kubectl allod check")).NotTo(ContainSubstring("WARN"))
+	h.run(ctx, "kubectl delete -f lan.yaml --cascade=foreground --timeout 5m", "helm uninstall allod -n kube-system --wait")
 }
 
 // `make test-kubeadm` selects this spec by the first word of its name.
 var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func() {
-	It("the tutorial works, and the README's pod keeps its IP on a secondary network, also on another node, and so does each replica", func(ctx SpecContext) {
+	It("the README and the tutorial work, and a pod keeps its IP on a secondary network, also on another node, and so does each replica", func(ctx SpecContext) {
 		underlay := suite.Must(workspace.NewUnderlay(ctx, "beside"))
 		Expect(underlay.CarryPods(ctx, true)).To(Succeed()) // The other plugin has no tunnel.
 		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
@@ -122,11 +140,11 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func(
 		installOtherNetwork(ctx, admin, worker)
 		router := connectLAN(ctx, admin, worker)
 		takeRelease(ctx, admin, worker)
+		admin.followReadme(ctx, router)
 		admin.installAsInLANTutorial(ctx)
 		admin.followLANTutorial(ctx, router)
 
-		admin.saveFile(readme, lanSection)
-		admin.run(ctx, listCommands(readme, lanSection)[2:]...) // Allod is installed already.
+		admin.startTutorialPod(ctx)
 		ip := admin.deleteAndApplyAgain(ctx)
 		Expect(admin.run(ctx, "kubectl get events --field-selector type=Warning,involvedObject.kind=Pod --ignore-not-found")).To(BeEmpty())
 		explanation := admin.run(ctx, "kubectl allod explain pod web-0")
@@ -163,7 +181,7 @@ var _ = Describe("kubeadm makes a cluster with Allod as the pod network, where",
 	})
 })
 
-// expectReplicasKeepTheirIPs gives the README's StatefulSet the manual's replicaIPs, and changes it as users do.
+// expectReplicasKeepTheirIPs gives the tutorial's StatefulSet the manual's replicaIPs, and changes it as users do.
 func (h kubeadmHost) expectReplicasKeepTheirIPs(ctx SpecContext, worker kubeadmHost, router *fixture.Netns) {
 	expectListedIPsOn := func(ifName string) {
 		GinkgoHelper()

@@ -35,7 +35,7 @@ func (h kubeadmHost) expectLANIP(ctx SpecContext, router *fixture.Netns, workloa
 }
 
 // `make test-kubeadm` selects this spec by the first word of its name.
-var _ = Describe("kubeadm makes a cluster with the README's LAN, where", func() {
+var _ = Describe("kubeadm makes a cluster with the tutorial's LAN, where", func() {
 	It("the recipes for everyday changes work as printed", func(ctx SpecContext) {
 		const web, dns = "statefulset/web", "deployment/dns"
 		underlay := suite.Must(workspace.NewUnderlay(ctx, "recipes"))
@@ -43,7 +43,7 @@ var _ = Describe("kubeadm makes a cluster with the README's LAN, where", func() 
 		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker)
 		installOtherNetwork(ctx, admin, worker)
-		router, first := followReadme(ctx, admin, worker)
+		router, first := beginLANTutorial(ctx, admin, worker)
 		expectHealthy := func() {
 			GinkgoHelper()
 			admin.await(ctx, "kubectl allod status >status.txt && kubectl allod check && ! grep WARN status.txt")
