@@ -153,7 +153,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 			objects := raw.Resource(schema.GroupVersionResource{Group: vmipam.Group, Version: "v1", Resource: resource}).Namespace(namespace)
 			suite.Must(objects.Patch(ctx, "db", types.MergePatchType, fmt.Appendf(nil, merge, spec), metav1.PatchOptions{}))
 		}
-		run("show addresses -A").onOneLine().ends(0, mac+" office automatic").lacks("note:")
+		run("show addresses -A").onOneLine().ends(0, mac+" office sticky").lacks("note:")
 		hosts := fmt.Sprintf(`hosts: [{name: db, mac: %q, addresses: [%s]}, {name: print, mac: "00:50:56:aa:bb:73", addresses: [10.64.0.73]}]`, mac, addr)
 		o.apply(apiserver.Manifest(v1alpha1.KindReservation, "vms", hosts)).ends(0)
 		expectInventory := func(state string) {
