@@ -56,7 +56,7 @@ func installMultus(ctx SpecContext, manifest kubeadm.Multus, admin, worker kubea
 func beginLANTutorial(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, netip.Addr) {
 	router := connectLAN(ctx, admin, worker)
 	takeRelease(ctx, admin, worker)
-	admin.follow(ctx, lanTutorial, "1. Install Allod")
+	admin.installAsInLANTutorial(ctx)
 	return router, admin.startTutorialPod(ctx)
 }
 
@@ -119,7 +119,7 @@ func (h kubeadmHost) deleteAndApplyAgain(ctx SpecContext) netip.Addr {
 	return h.startTutorialPod(ctx)
 }
 
-// followReadme runs the README's example, replaces its pod, and deletes everything again.
+// followReadme installs Allod with the README's example, replaces its pod, and deletes the example again.
 func (h kubeadmHost) followReadme(ctx SpecContext, router *fixture.Netns) {
 	const web, ip = "deployment/web", "192.168.10.53"
 	h.follow(ctx, readme, lanSection)
@@ -127,7 +127,7 @@ func (h kubeadmHost) followReadme(ctx SpecContext, router *fixture.Netns) {
 	h.run(ctx, "kubectl delete pods -l app=web")
 	h.expectLANIP(ctx, router, web, ip)
 	Expect(h.run(ctx, "kubectl allod status --wait", "kubectl allod check")).NotTo(ContainSubstring("WARN"))
-	h.run(ctx, "kubectl delete -f lan.yaml --cascade=foreground --timeout 5m", "helm uninstall allod -n kube-system --wait")
+	h.run(ctx, "kubectl delete -f lan.yaml --cascade=foreground --timeout 5m")
 }
 
 // `make test-kubeadm` selects this spec by the first word of its name.
@@ -141,7 +141,6 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func(
 		router := connectLAN(ctx, admin, worker)
 		takeRelease(ctx, admin, worker)
 		admin.followReadme(ctx, router)
-		admin.installAsInLANTutorial(ctx)
 		admin.followLANTutorial(ctx, router)
 
 		admin.startTutorialPod(ctx)
