@@ -141,6 +141,10 @@ func TestAddWaitsForAnEndingHolder(t *testing.T) {
 				}
 				m.sendHoldersDel()
 				m.wantMoved(result, 4*time.Second)
+				// These holders report no IP, so only a sticky record shows that a pod has just had it.
+				if m.order.IsBrief != m.record(movingAddr).IsSticky() {
+					t.Errorf("got the probe %+v", m.order)
+				}
 			})
 		})
 	}
